@@ -4,7 +4,7 @@
 #   ./test.sh PART   one part of tests/parts.txt: fast, slow, simulations, analyzers, lint, servers, writers or deploy.
 #                    It builds only its own projects
 #   ./test.sh long   everything with more seeds and faults
-#   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Store), a class or a method.
+#   ./test.sh NAME   the tests whose full name contains NAME: an area (Kafka, Node.Tests.Deliver.Store), a class or a method.
 #                    It builds only the projects that they need, and the last release if they need it
 #   ./test.sh coverage [NAME…]   reports the coverage of each folder instead: see tests/coverage.sh
 # Ends with the duration of each step, and one line, "N passed, N failed, N skipped". TestResults/durations.txt has the

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Weir.Bench.Throughput;
-using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Fleet.Cluster.Enrolment;
 
 namespace Weir.Bench.Fleet;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Weir.Bench.Throughput;
-using Weir.Node.Cluster.Enrolment;
-using Weir.Node.Platform.Logging;
+using Weir.Node.Fleet.Cluster.Enrolment;
+using Weir.Node.OperatingSystem.Logging;
 using Weir.Routing.Cluster.Paths;
 
 namespace Weir.Bench.Fleet;

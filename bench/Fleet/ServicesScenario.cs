@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Weir.Bench.Throughput;
-using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Protocol.Cluster;
 
 namespace Weir.Bench.Fleet;

@@ -2,48 +2,48 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Weir.Node.Alerting;
-using Weir.Node.Checking.Doctor;
-using Weir.Node.Checking.Planning;
-using Weir.Node.Checking.XRay;
-using Weir.Node.Cluster.Enrolment;
-using Weir.Node.Configuration;
-using Weir.Node.Configuration.Modules;
-using Weir.Node.ContainerLogs;
-using Weir.Node.Docker;
-using Weir.Node.Kubernetes.Api;
-using Weir.Node.Kubernetes.Data;
-using Weir.Node.Kubernetes.Events;
-using Weir.Node.Kubernetes.Logs;
-using Weir.Node.Metrics.Exporters.Blackbox;
-using Weir.Node.Metrics.Exporters.Unix;
-using Weir.Node.Metrics.Monitors;
-using Weir.Node.Metrics.Scraping;
-using Weir.Node.Migration.Promtail;
-using Weir.Node.OpenTelemetry.Receiving;
-using Weir.Node.Operations.DeadLetters;
-using Weir.Node.Operations.Errors;
-using Weir.Node.Operations.Ledger;
-using Weir.Node.Operations.Monitoring;
-using Weir.Node.Operations.Nodes;
-using Weir.Node.Operations.Patterns;
-using Weir.Node.Operations.Requests;
-using Weir.Node.Operations.Search;
-using Weir.Node.Operations.Series;
-using Weir.Node.Operations.Status;
-using Weir.Node.Operations.Tenants;
-using Weir.Node.Platform.Logging;
-using Weir.Node.RemoteConfig;
-using Weir.Node.RemoteConfig.Managed;
-using Weir.Node.RemoteConfig.Planning;
-using Weir.Node.RemoteConfig.Server;
-using Weir.Node.Sources.Files.Tailing;
-using Weir.Node.Sources.Firehose;
-using Weir.Node.Sources.Gelf;
-using Weir.Node.Sources.Journal;
-using Weir.Node.Sources.Kafka;
-using Weir.Node.Sources.Push;
-using Weir.Node.Sources.Syslog;
+using Weir.Node.Application.Checking.Doctor;
+using Weir.Node.Application.Checking.Planning;
+using Weir.Node.Application.Checking.XRay;
+using Weir.Node.Application.Switching.Promtail;
+using Weir.Node.Collect.ContainerLogs;
+using Weir.Node.Collect.Docker;
+using Weir.Node.Collect.Kubernetes.Api;
+using Weir.Node.Collect.Kubernetes.Data;
+using Weir.Node.Collect.Kubernetes.Events;
+using Weir.Node.Collect.Kubernetes.Logs;
+using Weir.Node.Collect.Metrics.Exporters.Blackbox;
+using Weir.Node.Collect.Metrics.Exporters.Unix;
+using Weir.Node.Collect.Metrics.Monitors;
+using Weir.Node.Collect.Metrics.Scraping;
+using Weir.Node.Collect.OpenTelemetry.Receiving;
+using Weir.Node.Collect.Sources.Files.Tailing;
+using Weir.Node.Collect.Sources.Firehose;
+using Weir.Node.Collect.Sources.Gelf;
+using Weir.Node.Collect.Sources.Journal;
+using Weir.Node.Collect.Sources.Kafka;
+using Weir.Node.Collect.Sources.Push;
+using Weir.Node.Collect.Sources.Syslog;
+using Weir.Node.Fleet.Cluster.Enrolment;
+using Weir.Node.Fleet.RemoteConfig;
+using Weir.Node.Fleet.RemoteConfig.Managed;
+using Weir.Node.Fleet.RemoteConfig.Planning;
+using Weir.Node.Fleet.RemoteConfig.Server;
+using Weir.Node.Operate.Configuration;
+using Weir.Node.Operate.Configuration.Modules;
+using Weir.Node.Operate.DeadLetters;
+using Weir.Node.Operate.Errors;
+using Weir.Node.Operate.Ledger;
+using Weir.Node.Operate.Monitoring;
+using Weir.Node.Operate.Nodes;
+using Weir.Node.Operate.Patterns;
+using Weir.Node.Operate.Requests;
+using Weir.Node.Operate.Search;
+using Weir.Node.Operate.Series;
+using Weir.Node.Operate.Status;
+using Weir.Node.Operate.Tenants;
+using Weir.Node.OperatingSystem.Logging;
+using Weir.Node.Watch.Alerting;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Overview;
@@ -113,12 +113,12 @@ namespace Weir.Node;
 [JsonSerializable(typeof(SeriesAnswer))]
 [JsonSerializable(typeof(SeriesProgress))]
 [JsonSerializable(typeof(ServicesAnswer))]
-[JsonSerializable(typeof(Services.ServiceList))]
+[JsonSerializable(typeof(Watch.Services.ServiceList))]
 [JsonSerializable(typeof(BuiltInAnswer))]
 [JsonSerializable(typeof(KnownServices))]
 [JsonSerializable(typeof(MatchingLines))]
 [JsonSerializable(typeof(KnownLabels))]
-[JsonSerializable(typeof(Services.FilterAdviceAnswer))]
+[JsonSerializable(typeof(Watch.Services.FilterAdviceAnswer))]
 [JsonSerializable(typeof(StoreUsageAnswer))]
 [JsonSerializable(typeof(FiringAlerts))]
 [JsonSerializable(typeof(ValidationAnswer))]
@@ -191,7 +191,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ObjectList<System.Text.Json.JsonElement>))]
 [JsonSerializable(typeof(ObjectList<Ingress>))]
 [JsonSerializable(typeof(ObjectList<MonitorObject>))]
-[JsonSerializable(typeof(ObjectList<Kubernetes.Api.Namespace>))]
+[JsonSerializable(typeof(ObjectList<Collect.Kubernetes.Api.Namespace>))]
 [JsonSerializable(typeof(ObjectList<Pod>))]
 [JsonSerializable(typeof(ObjectList<PodLogsObject>))]
 [JsonSerializable(typeof(ObjectList<Service>))]

@@ -32,6 +32,6 @@
     <type fullname="Akka.Streams.Implementation.Fusing.MaterializedValueSource`1" />
   </assembly>
   <assembly fullname="weir">
-    <type fullname="Weir.Node.Platform.Actors.*" />
+    <type fullname="Weir.Node.OperatingSystem.Actors.*" />
   </assembly>
 </linker>

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Weir.Node;
-using Weir.Node.Migration.Takeover;
-using Weir.Node.Platform.Http.Certificates;
-using Weir.Node.Terminal;
+using Weir.Node.Application.Switching.Takeover;
+using Weir.Node.OperatingSystem.Http.Certificates;
+using Weir.Node.OperatingSystem.Terminal;
 
 IssuerDownloads.Restrict();
 var arguments = ForeignCommandLine.Translate(ForeignCommandLine.ProgramName, args);

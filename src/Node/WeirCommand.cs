@@ -1,17 +1,17 @@
 using System.CommandLine;
 using System.CommandLine.Help;
-using Weir.Node.Checking;
-using Weir.Node.Checking.Planning;
-using Weir.Node.Cluster.Commands;
-using Weir.Node.Hosting;
-using Weir.Node.Migration;
-using Weir.Node.Migration.Takeover;
-using Weir.Node.Operations.Monitoring;
-using Weir.Node.Platform.LocalService;
-using Weir.Node.RemoteConfig.Managed;
-using Weir.Node.Settings;
-using Weir.Node.Terminal;
-using Weir.Node.Wiring;
+using Weir.Node.Application.Checking;
+using Weir.Node.Application.Checking.Planning;
+using Weir.Node.Application.Hosting;
+using Weir.Node.Application.Settings;
+using Weir.Node.Application.Switching;
+using Weir.Node.Application.Switching.Takeover;
+using Weir.Node.Application.Wiring;
+using Weir.Node.Fleet.Cluster.Commands;
+using Weir.Node.Fleet.RemoteConfig.Managed;
+using Weir.Node.Operate.Monitoring;
+using Weir.Node.OperatingSystem.LocalService;
+using Weir.Node.OperatingSystem.Terminal;
 
 namespace Weir.Node;
 

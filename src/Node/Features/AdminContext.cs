@@ -1,5 +1,5 @@
-using Weir.Node.Platform.Http.Server;
-using Weir.Node.Platform.Logging;
+using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Logging;
 using Weir.Routing.Delivery;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;

@@ -1,6 +1,6 @@
-using Weir.Node.Platform.Http.Server;
-using Weir.Node.Platform.Linux;
-using Weir.Node.Platform.Logging;
+using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Linux;
+using Weir.Node.OperatingSystem.Logging;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Foundation.Ports;

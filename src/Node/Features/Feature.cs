@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Weir.Node.Platform.Http.Server;
+using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Features;

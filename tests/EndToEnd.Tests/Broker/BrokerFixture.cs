@@ -1,5 +1,5 @@
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.RabbitMq;
+using Weir.Node.Fleet.RabbitMq;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Syntax;
 using Weir.Routing.Foundation.Metrics;

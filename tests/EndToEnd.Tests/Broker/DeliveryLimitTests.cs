@@ -1,6 +1,6 @@
 using System.Globalization;
 using RabbitMQ.Client;
-using Weir.Node.RabbitMq;
+using Weir.Node.Fleet.RabbitMq;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.RabbitMq;

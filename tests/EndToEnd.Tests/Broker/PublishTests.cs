@@ -1,4 +1,4 @@
-using Weir.Node.RabbitMq;
+using Weir.Node.Fleet.RabbitMq;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Ports;

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Platform.Http.Server;
-using Weir.Node.Store;
-using Weir.Node.Store.Parts;
+using Weir.Node.Deliver.Store;
+using Weir.Node.Deliver.Store.Parts;
+using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Support;

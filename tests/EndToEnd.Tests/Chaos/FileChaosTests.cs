@@ -1,6 +1,6 @@
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Platform.Linux;
-using Weir.Node.Spool;
+using Weir.Node.Deliver.Spool;
+using Weir.Node.OperatingSystem.Linux;
 using Xunit.Abstractions;
 
 namespace Weir.EndToEnd.Tests.Chaos;

@@ -1,6 +1,6 @@
 using System.Net;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Platform;
+using Weir.Node.OperatingSystem;
 
 namespace Weir.EndToEnd.Tests.Commands;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Configuration;
+using Weir.Node.Operate.Configuration;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Configuration.Values;

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using Weir.EndToEnd.Tests.Journal;
 using Weir.EndToEnd.Tests.Support;
 using Weir.EndToEnd.Tests.Writers;
-using Weir.Node.Configuration;
+using Weir.Node.Operate.Configuration;
 using Weir.Support;
 
 namespace Weir.EndToEnd.Tests.Commands;

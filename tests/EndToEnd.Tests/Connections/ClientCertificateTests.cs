@@ -5,9 +5,9 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Weir.EndToEnd.Tests.Support;
 using Weir.EndToEnd.Tests.Writers;
-using Weir.Node.Destinations;
-using Weir.Node.Platform.Http.Certificates;
-using Weir.Node.Platform.Http.Clients;
+using Weir.Node.Deliver.Destinations;
+using Weir.Node.OperatingSystem.Http.Certificates;
+using Weir.Node.OperatingSystem.Http.Clients;
 using Weir.Routing.Configuration.Http;
 using Weir.Support;
 

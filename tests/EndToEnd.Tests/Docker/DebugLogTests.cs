@@ -1,5 +1,5 @@
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Tests.Docker;
+using Weir.Node.Tests.Collect.Docker;
 
 namespace Weir.EndToEnd.Tests.Docker;
 

@@ -1,5 +1,5 @@
-using Weir.Node.ContainerLogs;
-using Weir.Node.Docker;
+using Weir.Node.Collect.ContainerLogs;
+using Weir.Node.Collect.Docker;
 using Weir.Routing.Configuration.Http;
 using Weir.Support;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
-using Weir.Node.Metrics.Exporters;
-using Weir.Node.Metrics.Exporters.Unix;
-using Weir.Node.Tests.Metrics.Exporters.Unix;
+using Weir.Node.Collect.Metrics.Exporters;
+using Weir.Node.Collect.Metrics.Exporters.Unix;
+using Weir.Node.Tests.Collect.Metrics.Exporters.Unix;
 using Weir.Support;
 using Xunit.Abstractions;
 
@@ -91,7 +91,7 @@ public sealed class UnixExporterTests(ITestOutputHelper output)
     [Fact]
     public async Task Files_of_rare_hardware_are_read_as_the_original_reads_them()
     {
-        const string Folder = "tests/Node.Tests/Metrics/Exporters/Unix";
+        const string Folder = "tests/Node.Tests/Collect/Metrics/Exporters/Unix";
         string[] collectors =
         [
             "bcache", "bonding", "btrfs", "cpufreq", "dmi", "edac", "fibrechannel", "hwmon", "infiniband", "ipvs",

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Sources.Push;
+using Weir.Node.Collect.Sources.Push;
 using Weir.Support;
 
 namespace Weir.EndToEnd.Tests.Faro;

@@ -1,6 +1,6 @@
 using System.Text;
-using Weir.Node.Sources.Journal;
-using Weir.Node.Sources.Journal.Native;
+using Weir.Node.Collect.Sources.Journal;
+using Weir.Node.Collect.Sources.Journal.Native;
 using Weir.Protocol.Batches;
 using Weir.Support;
 

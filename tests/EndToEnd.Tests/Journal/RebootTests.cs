@@ -1,5 +1,5 @@
-using Weir.Node.Sources.Journal;
-using Weir.Node.Sources.Journal.Native;
+using Weir.Node.Collect.Sources.Journal;
+using Weir.Node.Collect.Sources.Journal.Native;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Microsoft.Playwright;
-using Weir.Node.Platform.Logging;
+using Weir.Node.OperatingSystem.Logging;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Paths;
 using Weir.Support;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Microsoft.Playwright;
-using Weir.Node.Platform.Http.Server;
+using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Support;
 using static Microsoft.Playwright.Assertions;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Weir.Node.Configuration;
+using Weir.Node.Operate.Configuration;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Configuration.Promtail;

@@ -4,9 +4,9 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Weir.EndToEnd.Tests.Support;
 using Weir.EndToEnd.Tests.Writers;
-using Weir.Node.Configuration;
-using Weir.Node.Metrics.Exporters.Blackbox;
-using Weir.Node.Platform;
+using Weir.Node.Collect.Metrics.Exporters.Blackbox;
+using Weir.Node.Operate.Configuration;
+using Weir.Node.OperatingSystem;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Formatting;
@@ -295,7 +295,7 @@ public sealed class CanaryTests(ITestOutputHelper output) : IDisposable
     {
         var address = await weir.AddressAsync();
         await using var said = new StringWriter();
-        await Weir.Node.Terminal.CommandLine.InvokeAsync(
+        await Weir.Node.OperatingSystem.Terminal.CommandLine.InvokeAsync(
             Weir.Node.WeirCommand.Create(), [.. arguments, "--addr", address.Authority],
             new InvocationConfiguration { Output = said, Error = said, ProcessTerminationTimeout = null });
         return said.ToString();

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Tests.Destinations.Contract;
+using Weir.Node.Tests.Deliver.Destinations.Contract;
 using Weir.Support;
 
 namespace Weir.EndToEnd.Tests.Setups;

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 using Weir.EndToEnd.Tests.Docker;
 using Weir.EndToEnd.Tests.Prometheus;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Platform.Http.Server;
+using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Support;
 
 namespace Weir.EndToEnd.Tests.Setups;

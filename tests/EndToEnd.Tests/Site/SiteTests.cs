@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.StaticFiles;
 using Microsoft.Playwright;
 using Weir.EndToEnd.Tests.Support;
 using Weir.EndToEnd.Tests.Writers;
-using Weir.Node.Sources.Push;
+using Weir.Node.Collect.Sources.Push;
 using Weir.Support;
 
 namespace Weir.EndToEnd.Tests.Site;

@@ -8,8 +8,8 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Cluster.Enrolment;
-using Weir.Node.Platform.Http.Server;
+using Weir.Node.Fleet.Cluster.Enrolment;
+using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Support;
@@ -30,7 +30,7 @@ public sealed class AccessTableTests(ITestOutputHelper output)
         await using var application = WebApplication.CreateSlimBuilder().Build();
         // Mapping only creates delegates, so the parts need no dependencies. weir serve-config has no roles.
         foreach (var type in typeof(IAdminRoutes).Assembly.GetTypes().Where(type => type is
-            { IsAbstract: false, Namespace: not "Weir.Node.RemoteConfig.Server" }
+            { IsAbstract: false, Namespace: not "Weir.Node.Fleet.RemoteConfig.Server" }
             && type.IsAssignableTo(typeof(IAdminRoutes))))
             ((IAdminRoutes)RuntimeHelpers.GetUninitializedObject(type)).Map(application);
 

@@ -1,8 +1,8 @@
 using System.Net.Security;
 using Weir.EndToEnd.Tests.RabbitMq;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Cluster.Enrolment;
-using Weir.Node.RabbitMq;
+using Weir.Node.Fleet.Cluster.Enrolment;
+using Weir.Node.Fleet.RabbitMq;
 using Weir.Routing.Cluster.Writers;
 using Weir.Support;
 using Xunit.Abstractions;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Microsoft.Playwright;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.RemoteConfig;
+using Weir.Node.Fleet.RemoteConfig;
 using Weir.Routing.Rollouts;
 using Weir.Support;
 using Xunit.Abstractions;

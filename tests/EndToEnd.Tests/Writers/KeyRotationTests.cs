@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Support;

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Weir.EndToEnd.Tests.RabbitMq;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Support;
 using Xunit.Abstractions;
 

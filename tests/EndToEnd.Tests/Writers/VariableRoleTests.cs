@@ -3,9 +3,9 @@ using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Platform;
+using Weir.Node.OperatingSystem;
 using Weir.Support;
-using static Weir.Node.Platform.WeirVariables;
+using static Weir.Node.OperatingSystem.WeirVariables;
 
 namespace Weir.EndToEnd.Tests.Writers;
 

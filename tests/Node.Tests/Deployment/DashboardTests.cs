@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Weir.Node.Tests.Store;
+using Weir.Node.Tests.Deliver.Store;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Deployment;

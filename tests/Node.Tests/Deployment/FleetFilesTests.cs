@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Weir.Node.Cluster.Enrolment;
-using Weir.Node.Platform.Logging;
+using Weir.Node.Fleet.Cluster.Enrolment;
+using Weir.Node.OperatingSystem.Logging;
 using Weir.Support;
 using YamlDotNet.Core;
 using YamlDotNet.Serialization;

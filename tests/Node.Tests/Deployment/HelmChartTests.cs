@@ -1,6 +1,6 @@
-using Weir.Node.Checking.Doctor;
-using Weir.Node.Configuration;
-using Weir.Node.Tests.Terminal;
+using Weir.Node.Application.Checking.Doctor;
+using Weir.Node.Operate.Configuration;
+using Weir.Node.Tests.OperatingSystem.Terminal;
 
 namespace Weir.Node.Tests.Deployment;
 

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
-using Weir.Node.Alerting.Rules;
-using Weir.Node.Cluster;
-using Weir.Node.Platform;
-using Weir.Node.Platform.Linux;
-using Weir.Node.Terminal;
+using Weir.Node.Fleet.Cluster;
+using Weir.Node.OperatingSystem;
+using Weir.Node.OperatingSystem.Linux;
+using Weir.Node.OperatingSystem.Terminal;
+using Weir.Node.Watch.Alerting.Rules;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Deployment;

@@ -1,6 +1,6 @@
 using System.Text;
-using Weir.Node.Destinations;
-using Weir.Node.Tests.Destinations.Contract;
+using Weir.Node.Deliver.Destinations;
+using Weir.Node.Tests.Deliver.Destinations.Contract;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Backlogs;

@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
-using Weir.Node.Sources;
-using Weir.Node.Sources.Push;
-using Weir.Node.Tests.OpenTelemetry;
-using Weir.Node.Tests.Platform.Http.Clients;
+using Weir.Node.Collect.Sources;
+using Weir.Node.Collect.Sources.Push;
+using Weir.Node.Tests.Collect.OpenTelemetry;
+using Weir.Node.Tests.OperatingSystem.Http.Clients;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Time;

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
-using Weir.Node.ContainerLogs;
-using Weir.Node.Tests.Docker;
+using Weir.Node.Collect.ContainerLogs;
+using Weir.Node.Tests.Collect.Docker;
 using Weir.Protocol.Time;
 using Weir.Support;
 

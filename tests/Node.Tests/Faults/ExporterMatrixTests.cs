@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Weir.Node.Tests.Metrics.Exporters;
+using Weir.Node.Tests.Collect.Metrics.Exporters;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;

@@ -1,4 +1,4 @@
-using Weir.Node.Metrics.Scraping;
+using Weir.Node.Collect.Metrics.Scraping;
 
 namespace Weir.Node.Tests.Faults;
 

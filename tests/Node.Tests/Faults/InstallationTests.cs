@@ -1,4 +1,4 @@
-using Weir.Node.Platform.Linux;
+using Weir.Node.OperatingSystem.Linux;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Tests.Faults;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Weir.Node.Tests.Sources.Journal;
+using Weir.Node.Tests.Collect.Sources.Journal;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;

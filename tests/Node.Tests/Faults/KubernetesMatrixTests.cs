@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using Weir.Node.Tests.Kubernetes;
+using Weir.Node.Tests.Collect.Kubernetes;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;

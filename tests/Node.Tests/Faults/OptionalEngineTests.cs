@@ -1,4 +1,4 @@
-using Weir.Node.Tests.Docker;
+using Weir.Node.Tests.Collect.Docker;
 
 namespace Weir.Node.Tests.Faults;
 

@@ -1,6 +1,6 @@
 using Google.Protobuf;
-using Weir.Node.OpenTelemetry.Exporting;
-using Weir.Node.Tests.OpenTelemetry;
+using Weir.Node.Deliver.Otlp;
+using Weir.Node.Tests.Collect.OpenTelemetry;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;

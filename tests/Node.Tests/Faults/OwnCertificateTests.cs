@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Weir.Node.Alerting;
+using Weir.Node.Watch.Alerting;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;

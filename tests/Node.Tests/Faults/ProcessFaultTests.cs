@@ -1,5 +1,5 @@
 using System.Net;
-using Weir.Node.Cluster;
+using Weir.Node.Fleet.Cluster;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;

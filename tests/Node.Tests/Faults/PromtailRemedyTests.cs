@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Weir.Node.Operations.Search;
+using Weir.Node.Operate.Search;
 using Weir.Protocol.Time;
 using Weir.Support;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Weir.Node.Tests.OpenTelemetry;
+using Weir.Node.Tests.Collect.OpenTelemetry;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Faults;

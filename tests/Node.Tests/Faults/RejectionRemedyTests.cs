@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Weir.Node.Tests.Destinations.Contract;
-using Weir.Node.Tests.OpenTelemetry;
+using Weir.Node.Tests.Collect.OpenTelemetry;
+using Weir.Node.Tests.Deliver.Destinations.Contract;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Delivery.Lanes;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using Weir.Node.Configuration;
+using Weir.Node.Operate.Configuration;
 using Weir.Node.Tests.Reference;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;

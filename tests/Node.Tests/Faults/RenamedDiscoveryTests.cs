@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
-using Weir.Node.Metrics.Scraping;
-using Weir.Node.Tests.Platform.Http.Clients;
+using Weir.Node.Collect.Metrics.Scraping;
+using Weir.Node.Tests.OperatingSystem.Http.Clients;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 

@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http;
-using Weir.Node.Tests.Platform.Http.Clients;
+using Weir.Node.Tests.OperatingSystem.Http.Clients;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 

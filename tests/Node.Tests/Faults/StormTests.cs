@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Weir.Node.Operations.Patterns;
+using Weir.Node.Operate.Patterns;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Support;
 

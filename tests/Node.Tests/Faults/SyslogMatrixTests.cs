@@ -42,7 +42,7 @@ public sealed class SyslogMatrixTests : ReceiverTrial
     public async Task Too_many_connections()
     {
         await ListenAsync(Source("tcp"));
-        var senders = Enumerable.Range(0, Weir.Node.Sources.Syslog.TcpListener.ConnectionsMax + 1)
+        var senders = Enumerable.Range(0, Weir.Node.Collect.Sources.Syslog.TcpListener.ConnectionsMax + 1)
             .Select(_ => Connect("tcp")).ToList();
         await Task.WhenAny(senders.Select(sender => sender.ReceiveAsync(new byte[1]))).WaitAsync(Signals.Patience);
         senders.ForEach(sender => sender.Dispose());

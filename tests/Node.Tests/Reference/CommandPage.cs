@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text;
-using Weir.Node.Terminal;
+using Weir.Node.OperatingSystem.Terminal;
 
 namespace Weir.Node.Tests.Reference;
 

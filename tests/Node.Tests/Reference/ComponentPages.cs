@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Weir.Node.Wiring;
+using Weir.Node.Application.Wiring;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Configuration.Syntax;

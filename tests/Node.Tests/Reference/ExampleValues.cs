@@ -1,13 +1,13 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Net;
-using Weir.Node.Cluster.Commands;
-using Weir.Node.Cluster.Enrolment;
-using Weir.Node.Operations.Requests;
-using Weir.Node.Operations.Search;
-using Weir.Node.Platform.Http.Server;
-using Weir.Node.RemoteConfig.Managed;
-using Weir.Node.Terminal;
+using Weir.Node.Fleet.Cluster.Commands;
+using Weir.Node.Fleet.Cluster.Enrolment;
+using Weir.Node.Fleet.RemoteConfig.Managed;
+using Weir.Node.Operate.Requests;
+using Weir.Node.Operate.Search;
+using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Terminal;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Delivery.Lanes;
 

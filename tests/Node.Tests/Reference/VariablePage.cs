@@ -1,5 +1,5 @@
 using System.Text;
-using Weir.Node.Platform;
+using Weir.Node.OperatingSystem;
 
 namespace Weir.Node.Tests.Reference;
 

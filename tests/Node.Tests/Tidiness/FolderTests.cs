@@ -1,8 +1,8 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Weir.Node.Hosting;
-using Weir.Node.RabbitMq;
-using Weir.Node.Wiring;
+using Weir.Node.Application.Hosting;
+using Weir.Node.Application.Wiring;
+using Weir.Node.Fleet.RabbitMq;
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Redaction;

@@ -44,10 +44,10 @@ public sealed class NoticesTests
     [Fact]
     public void Every_vendored_script_and_every_compatible_exporter_is_credited()
     {
-        var page = Path.Combine(Repository.Root, "src/Node/Operations/Page/wwwroot");
+        var page = Path.Combine(Repository.Root, "src/Node/Operate/Page/wwwroot");
         var scripts = Directory.GetFiles(page, "*", SearchOption.AllDirectories)
             .Where(file => File.ReadLines(file).Any(line => line.Length > 2000)).ToList();
-        var exporters = Directory.GetDirectories(Path.Combine(Repository.Root, "src/Node/Metrics/Exporters"));
+        var exporters = Directory.GetDirectories(Path.Combine(Repository.Root, "src/Node/Collect/Metrics/Exporters"));
         var paths = scripts.Concat(exporters).Select(path => Path.GetRelativePath(Repository.Root, path));
         var notices = ReadOutput(ThirdPartyNotices.FileName);
 

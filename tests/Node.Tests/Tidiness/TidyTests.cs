@@ -95,8 +95,8 @@ public sealed partial class TidyTests
     {
         string[] allowed =
         [
-            "src/Routing/Foundation/Loops/Supervision.cs", "src/Node/Platform/Actors/LoopActor.cs",
-            "src/Node/Platform/Actors/TimerScheduler.cs", "src/Node/Program.cs",
+            "src/Routing/Foundation/Loops/Supervision.cs", "src/Node/OperatingSystem/Actors/LoopActor.cs",
+            "src/Node/OperatingSystem/Actors/TimerScheduler.cs", "src/Node/Program.cs",
         ];
 
         var catches =

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Http;
-using Weir.Node.Tests.Docker;
+using Weir.Node.Tests.Collect.Docker;
 using Weir.Protocol.Time;
 
 namespace Weir.EndToEnd.Tests.Docker.Engines;

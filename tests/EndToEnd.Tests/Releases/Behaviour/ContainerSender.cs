@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
-using Weir.Node.Tests.Docker;
+using Weir.Node.Tests.Collect.Docker;
 using Weir.Protocol.Time;
 
 namespace Weir.EndToEnd.Tests.Releases.Behaviour;

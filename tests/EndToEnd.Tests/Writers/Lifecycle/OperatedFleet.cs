@@ -1,5 +1,5 @@
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Fleet.Cluster.Enrolment;
 
 namespace Weir.EndToEnd.Tests.Writers.Lifecycle;
 

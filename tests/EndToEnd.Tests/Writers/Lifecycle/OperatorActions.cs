@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Cluster.Enrolment;
+using Weir.Node.Fleet.Cluster.Enrolment;
 
 namespace Weir.EndToEnd.Tests.Writers.Lifecycle;
 

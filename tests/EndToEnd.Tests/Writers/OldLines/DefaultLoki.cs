@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using Microsoft.AspNetCore.Http;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Tests.Destinations.Contract;
+using Weir.Node.Tests.Deliver.Destinations.Contract;
 using Weir.Protocol.Time;
 using Weir.Support;
 

@@ -1,6 +1,6 @@
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Cluster.Enrolment;
-using Weir.Node.Cluster.Hosts;
+using Weir.Node.Fleet.Cluster.Enrolment;
+using Weir.Node.Fleet.Cluster.Hosts;
 using Weir.Support;
 using Xunit.Abstractions;
 

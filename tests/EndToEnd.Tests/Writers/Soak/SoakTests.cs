@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using Weir.EndToEnd.Tests.Support;
-using Weir.Node.Tests.Docker;
+using Weir.Node.Tests.Collect.Docker;
 using Weir.Support;
 using Xunit.Abstractions;
 

@@ -1,0 +1,72 @@
+using System.Buffers;
+
+namespace Weir.Node.Collect.Metrics.Scraping;
+
+/// <summary>A pooled buffer for a target's metrics page.</summary>
+/// <param name="expected">The expected size in bytes. A good estimate avoids leaving outgrown buffers in the
+/// pool.</param>
+internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDisposable
+{
+    private const int BytesMin = 16 * 1024;
+
+    /// <summary>Larger buffers are not pooled, because they are rare and would stay in the pool for a long
+    /// time.</summary>
+    private const int PooledBytesMax = 32 * 1024 * 1024;
+
+    /// <summary>The page size limit if <c>body_size_limit</c> is not set: about a million samples.</summary>
+    public const long BytesMax = 128L * 1024 * 1024;
+
+    private byte[] _bytes = []; // allocated only when the target responds, which can take seconds
+    private int _used;
+    private int _bytesMax = int.MaxValue; // the body size limit plus 1; the buffer stops doubling there
+
+    public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _used);
+
+    /// <summary>Reads to the end of a body.</summary>
+    /// <returns>False if the body exceeds the limit.</returns>
+    public async ValueTask<bool> TryReadAsync(Stream body, long limit, CancellationToken cancel)
+    {
+        _bytesMax = (int)Math.Min(limit + 1, Array.MaxLength);
+        while (true)
+        {
+            var read = await body.ReadAsync(GetMemory(), cancel);
+            if (read == 0) return true;
+            _used += read;
+            if (_used > limit) return false;
+        }
+    }
+
+    public void Advance(int count) => _used += count;
+
+    public Memory<byte> GetMemory(int sizeHint = 0)
+    {
+        if (_bytes.Length - _used < Math.Max(sizeHint, 1)) Grow(sizeHint);
+        return _bytes.AsMemory(_used);
+    }
+
+    public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
+
+    public void Dispose()
+    {
+        Give(_bytes);
+        _bytes = [];
+        _used = 0;
+    }
+
+    private void Grow(int sizeHint)
+    {
+        var wanted = _bytes.Length == 0 ? Math.Max(expected, BytesMin) : Math.Min(_bytes.Length * 2L, _bytesMax);
+        var grown = Take((int)Math.Max(wanted, _used + Math.Max(sizeHint, 1)));
+        Written.CopyTo(grown);
+        Give(_bytes);
+        _bytes = grown;
+    }
+
+    private static byte[] Take(int length) => length <= PooledBytesMax
+        ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+
+    private static void Give(byte[] bytes)
+    {
+        if (bytes.Length is > 0 and <= PooledBytesMax) ArrayPool<byte>.Shared.Return(bytes);
+    }
+}

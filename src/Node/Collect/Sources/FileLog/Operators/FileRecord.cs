@@ -1,0 +1,39 @@
+using Weir.Protocol.Otlp;
+using Weir.Routing.Expressions.Time;
+
+namespace Weir.Node.Collect.Sources.FileLog.Operators;
+
+/// <summary>A mutable log record for operators. It owns its values, which have the types that <see cref="OtlpValue"/>
+/// uses.</summary>
+internal sealed class FileRecord
+{
+    public object? Body { get; set; }
+
+    public required Dictionary<string, object?> Attributes { get; init; }
+
+    public required Dictionary<string, object?> Resource { get; init; }
+
+    /// <summary>When its line was read, nanoseconds since the Unix epoch.</summary>
+    public long Observed { get; init; }
+
+    /// <summary>Decides a local time that occurs twice.</summary>
+    public TimeEvidence Evidence { get; init; }
+
+    /// <summary>The event's time in nanoseconds since the Unix epoch, or 0 if unknown.</summary>
+    public long Time { get; set; }
+
+    /// <summary>The OpenTelemetry severity number, or 0 if unknown.</summary>
+    public int Severity { get; set; }
+
+    public string SeverityText { get; set; } = "";
+
+    public byte[] TraceId { get; set; } = [];
+
+    public byte[] SpanId { get; set; } = [];
+
+    public byte TraceFlags { get; set; }
+}
+
+/// <summary>Changes a record.</summary>
+/// <returns>An error message, or null on success. The message is logged, so it must not quote the record.</returns>
+internal delegate string? RecordStep(FileRecord record);

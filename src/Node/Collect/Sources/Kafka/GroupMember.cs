@@ -1,0 +1,241 @@
+using Confluent.Kafka;
+using Weir.Node.OperatingSystem.Http;
+using Weir.Node.OperatingSystem.Http.Clients;
+using Weir.Protocol.Batches;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.Collect.Sources.Kafka;
+
+/// <summary>One consumer of librdkafka, from its first connection until it leaves the group.</summary>
+/// <remarks>Used by one thread. librdkafka invokes its callbacks on that thread, during a poll or a close.</remarks>
+internal sealed class GroupMember : IDisposable
+{
+    private readonly KafkaContext _context;
+    private readonly CancellationToken _cancel;
+    private readonly ClientSettings _settings;
+    private readonly KafkaHealth _health;
+    private readonly TopicChoice _topics;
+    private readonly WatchedFiles? _certificates;
+    private readonly HandOverTime _handOver;
+    private readonly OwnedPartitions _partitions;
+    private readonly PartitionEnds _ends;
+    private readonly KafkaCallbacks _callbacks = new();
+    private readonly IConsumer<int, int> _consumer;
+    private readonly HashSet<TopicPartition> _paused = [];
+
+    /// <summary>The bytes of the messages read in the current iteration of the loop.</summary>
+    private long _turnBytes;
+
+    /// <exception cref="ComponentException">The options are unusable.</exception>
+    public GroupMember(KafkaContext context, KafkaSourceOptions options, CancellationToken cancel)
+    {
+        (_context, _cancel) = (context, cancel);
+        _settings = new ClientSettings(options, context.Environment);
+        _health = new KafkaHealth(context, options);
+        _topics = new TopicChoice(options, _health, context.Host.Time, _settings.Heartbeat);
+        _certificates = options.Authentication.UsedTls is { } tls ? TlsMaterial.Watch(tls) : null;
+        var lines = new MessageLines(context);
+        _consumer = CreateConsumer(lines, options.Authentication.UsedSasl);
+        _ends = new PartitionEnds(_consumer, context.Host.Time);
+        _handOver = new HandOverTime(cancel);
+        _partitions = new OwnedPartitions(context, options, lines, _health, _handOver.Token);
+    }
+
+    /// <summary>The status of the assigned partitions. Thread-safe.</summary>
+    public IReadOnlyList<KafkaPartitionStatus> Partitions => _partitions.Status;
+
+    /// <summary>Returns the backlog and faults of the assigned partitions. Thread-safe.</summary>
+    public SourceProgress ReadProgress() =>
+        new([.. _partitions.Readers.Select(reader => reader.Unread).Where(one => one.Amount > 0)], _ends.LastContact)
+        {
+            Faults = [.. _health.FindTimedFaults(_ends.Stall)],
+        };
+
+    /// <summary>Reads messages until it is cancelled, or until connections fail and the certificate files have changed.
+    /// Then it leaves the group.</summary>
+    /// <exception cref="ComponentException">librdkafka reported a fatal error.</exception>
+    public void Run()
+    {
+        try
+        {
+            try
+            {
+                Follow();
+            }
+            finally
+            {
+                // Skip Close if no broker is reachable, because it would wait for them, and in a dry run, which joined
+                // no group. The positions are safe in the spool anyway.
+                if (_health.IsCutOff || _context.IsTrial) _partitions.GiveUp(_consumer);
+                else _consumer.Close();
+            }
+        }
+        catch (KafkaException failed)
+        {
+            throw new ComponentException(_health.Fail(failed.Error, null));
+        }
+    }
+
+    public void Dispose()
+    {
+        _consumer.Dispose();
+        _callbacks.Dispose();
+        _partitions.Dispose();
+        _handOver.Dispose();
+    }
+
+    private IConsumer<int, int> CreateConsumer(MessageLines lines, KafkaSaslOptions? sasl)
+    {
+        var builder = new ConsumerBuilder<int, int>(_settings.ToProperties(commits: !_context.IsTrial))
+            .SetKeyDeserializer(lines.Key)
+            .SetValueDeserializer(lines.Value)
+            .SetLogHandler((_, line) => _health.Note(line))
+            .SetErrorHandler((_, error) => _health.FailConnection(error))
+            .SetPartitionsAssignedHandler((consumer, given) => _partitions.Take(consumer, given))
+            .SetPartitionsRevokedHandler((consumer, taken) =>
+                _partitions.GiveUp(consumer, taken.Select(one => one.TopicPartition)))
+            .SetOffsetsCommittedHandler((_, answer) => _partitions.Confirm(answer));
+        if (sasl is { Mechanism: KafkaSaslOptions.Bearer, OAuth.Scopes: var scopes })
+            builder.SetOAuthBearerTokenRefreshHandler((consumer, _) => RenewToken(consumer, scopes));
+        try
+        {
+            return _callbacks.Build(builder);
+        }
+        catch (Exception refused) when (refused is InvalidOperationException or ArgumentException)
+        {
+            throw new ComponentException(refused.Message);
+        }
+    }
+
+    private void Follow()
+    {
+        var time = _context.Host.Time;
+        var tendedAt = time.GetTimestamp();
+        var window = new ReadWindow(_settings.Turn);
+        for (var wait = TimeSpan.Zero; !_cancel.IsCancellationRequested; wait = _settings.Turn)
+        {
+            var read = 0;
+            _turnBytes = 0;
+            while (read < window.Messages && _turnBytes < LogBatch.ArenaDefault
+                && TryRead(read == 0 ? wait : TimeSpan.Zero)) read++;
+            _partitions.Send();
+            var sentAt = time.GetTimestamp();
+            WaitForPipeline();
+            window.Adjust(read, time.GetElapsedTime(sentAt));
+            if (time.GetElapsedTime(tendedAt) >= _settings.Turn / 2)
+            {
+                _partitions.Tend(_consumer);
+                MeasureEnds();
+                tendedAt = time.GetTimestamp();
+            }
+
+            if (!_topics.IsDue || _cancel.IsCancellationRequested) continue;
+            // If connections fail and the certificate files have changed, return so that a new consumer is created.
+            // librdkafka loads certificates only once.
+            if (_health.DoubtsBrokers && _certificates?.HaveChanged() == true) return;
+            if (_topics.FindChange(_consumer) is { } topics) Subscribe(topics);
+        }
+    }
+
+    /// <summary>Waits until the pipeline has accepted all batches. Keeps polling meanwhile, so that the member stays in
+    /// its group, commits and takes part in rebalances. Partitions are paused only after a longer wait, because a pause
+    /// discards the messages that librdkafka has fetched.</summary>
+    private void WaitForPipeline()
+    {
+        for (var wait = _settings.Heartbeat; !_partitions.WaitForSends(wait); wait = _settings.Turn)
+        {
+            if (_cancel.IsCancellationRequested) return;
+            while (TryRead(TimeSpan.Zero, pauses: true)) { }
+            _partitions.Offer(_consumer);
+            MeasureEnds();
+        }
+
+        if (_paused.Count == 0) return;
+        try
+        {
+            _consumer.Resume(_paused);
+        }
+        catch (TopicPartitionException)
+        {
+            // A partition was deleted meanwhile. The others are resumed.
+        }
+
+        _paused.Clear();
+    }
+
+    private void MeasureEnds()
+    {
+        if (!_health.IsCutOff && !_cancel.IsCancellationRequested) _ends.Measure(_partitions.Readers);
+    }
+
+    private void Subscribe(List<TopicMetadata> topics)
+    {
+        if (_context.IsTrial)
+        {
+            _partitions.GiveUp(_consumer);
+            var all = topics.SelectMany(
+                topic => topic.Partitions, (topic, one) => new TopicPartition(topic.Topic, one.PartitionId));
+            _consumer.Assign(_partitions.Take(_consumer, [.. all]));
+        }
+        else if (topics.Count > 0) _consumer.Subscribe(topics.Select(topic => topic.Topic));
+        else _consumer.Unsubscribe();
+    }
+
+    /// <param name="pauses">Whether to pause the message's partition. The message itself goes into the next
+    /// batch.</param>
+    /// <returns>False if the poll returned nothing.</returns>
+    private bool TryRead(TimeSpan wait, bool pauses = false)
+    {
+        try
+        {
+            if (_consumer.Consume(wait) is not { } message) return false;
+            _health.SeeTopic(message.Topic);
+            if (_partitions.Open(message.Topic, message.Partition) is not { } reader) return true;
+            if (message.IsPartitionEOF)
+            {
+                reader.SeeEnd(_consumer, message.Offset);
+                return true;
+            }
+
+            reader.Add(message);
+            _turnBytes += message.Message.Value;
+            if (!pauses) return true;
+            _paused.Add(reader.Partition);
+            _consumer.Pause([reader.Partition]);
+        }
+        catch (ConsumeException failed) when (!failed.Error.IsFatal)
+        {
+            TakeError(failed.Error, failed.ConsumerRecord);
+        }
+
+        return true;
+    }
+
+    private void TakeError(Error error, ConsumeResult<byte[], byte[]> place)
+    {
+        var isDamage = error.Code
+            is ErrorCode.Local_BadMsg or ErrorCode.Local_BadCompression or ErrorCode.Local_NotImplemented;
+        if (error.Code is ErrorCode.UnknownTopicOrPart or ErrorCode.Local_UnknownTopic) _topics.Doubt();
+        else if (isDamage && !place.Offset.IsSpecial && _partitions.Open(place.Topic, place.Partition) is { } reader)
+            _consumer.Seek(reader.PassDamage(place.Offset, error.Reason));
+        else _health.Fail(error, place.Topic);
+    }
+
+    /// <summary>Fetches a new OAuth token. librdkafka calls this after four fifths of a token's lifetime, and 10 s
+    /// after a failure.</summary>
+    private void RenewToken(IClient client, IReadOnlyList<string> scopes)
+    {
+        try
+        {
+            using var tokens = new AzureTokens(scopes, _context.Environment, _context.Host.Time);
+            var (token, lasts) = tokens.GetAsync(_handOver.Token).GetAwaiter().GetResult();
+            var end = _context.Host.Time.GetUtcNow() + lasts;
+            client.OAuthBearerSetToken(token, end.ToUnixTimeMilliseconds(), "weir");
+        }
+        catch (Exception failed) when (failed is CredentialException or KafkaException)
+        {
+            // librdkafka passes the failure to the error handler.
+            client.OAuthBearerSetTokenFailure(failed.Message);
+        }
+    }
+}

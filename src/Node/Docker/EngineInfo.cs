@@ -1,4 +1,0 @@
-namespace Weir.Node.Docker;
-
-/// <summary>The fields of <c>docker info</c> that Weir uses.</summary>
-public sealed record EngineInfo(string ServerVersion = "", string DockerRootDir = "");

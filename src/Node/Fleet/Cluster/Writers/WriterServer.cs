@@ -1,0 +1,123 @@
+using System.Net;
+using Grpc.AspNetCore.Server.Model;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Weir.Node.Fleet.Cluster.Enrolment;
+using Weir.Node.Fleet.Cluster.Hosts;
+using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Routing.Cluster.Calls;
+using Weir.Routing.Cluster.Membership;
+
+namespace Weir.Node.Fleet.Cluster.Writers;
+
+/// <summary>The port of a writer that hosts and other writers call: gRPC over TLS.</summary>
+internal sealed class WriterServer : IAsyncDisposable
+{
+    /// <summary>The limit on connections. A host needs one, or more if it has over 1,000 active lanes.</summary>
+    private const int ConnectionsMax = 200_000;
+
+    private const int CallsPerConnectionMax = 1000;
+
+    /// <summary>The HTTP/2 flow-control window of one call. It limits an offer to 10 MB per second at a round trip of
+    /// 50 ms.</summary>
+    private const int CallWindowBytes = 512 * 1024;
+
+    // HTTP/2 keep-alive. The link of a host that has vanished ends after PingAfter plus PongWithin. The host then has
+    // six more seconds to connect to another writer before it is shown as gone.
+    private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(10);
+
+    private readonly WebApplication _application;
+    private readonly IPEndPoint _address;
+
+    /// <param name="operators">The API routes that are served to operator and reader tokens.</param>
+    public WriterServer(
+        IPEndPoint address, WriterKeys keys, WriterDoor door, OfferService offers, LinkService links,
+        EnrolmentService enrolments, PeerService peers, TokenAccess access, IEnumerable<IAdminRoutes> operators,
+        RevisionService revisions)
+    {
+        _address = address;
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, keys));
+        builder.WebHost.UseKestrelHttpsConfiguration();
+        // Connection processing never blocks, so run it inline: each thread switch would wake a thread.
+        builder.WebHost.UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
+        ReceiveBuffers.AddTo(builder.Services);
+        // Replace the default lifetime, which would stop the server on a signal while hosts await their outcomes.
+        builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
+        builder.Services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddSingleton(peers);
+        builder.Services.AddSingleton(revisions).AddRoutingCore();
+        builder.Services.AddSingleton<IServiceMethodProvider<OfferService>>(offers);
+        builder.Services.AddGrpc(all => all.MaxReceiveMessageSize = 2 * OfferLimits.ChunkBytesMax)
+            .AddServiceOptions<RevisionService>(files => files.MaxReceiveMessageSize = RevisionService.MessageBytesMax)
+            .AddServiceOptions<LinkService>(link =>
+                link.MaxReceiveMessageSize = MembershipLimits.MessageBytesMax + 4096);
+        _application = builder.Build();
+        _application.Use(door.HoldUntilReadyAsync);
+        _application.Use((HttpContext context, RequestDelegate next) =>
+            context.Request.Path.StartsWithSegments(OperatorProxy.Prefix, StringComparison.OrdinalIgnoreCase)
+                ? access.CheckForwardedAsync(context, next) : next(context));
+        _application.MapGrpcService<PeerService>();
+        _application.MapGrpcService<RevisionService>();
+        _application.MapGrpcService<OfferService>();
+        _application.MapGrpcService<LinkService>();
+        _application.MapGrpcService<EnrolmentService>();
+        var group = _application.MapGroup(OperatorProxy.Prefix);
+        foreach (var routes in operators) routes.Map(group);
+    }
+
+    /// <exception cref="IOException">The address is in use, or does not belong to this host.</exception>
+    public async Task StartAsync(CancellationToken cancel)
+    {
+        try
+        {
+            await _application.StartAsync(cancel);
+        }
+        catch (Exception taken) when (taken is IOException or System.Net.Sockets.SocketException)
+        {
+            throw new IOException(
+                $"the writer cannot listen on {_address}: {taken.GetBaseException().Message.TrimEnd('.')}: stop the "
+                + "process that uses it, or set another address (--cluster.listen-addr)", taken);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        await _application.StopAsync(deadline.Token);
+        await _application.DisposeAsync();
+    }
+
+    private static void Configure(KestrelServerOptions kestrel, IPEndPoint address, WriterKeys keys)
+    {
+        kestrel.AddServerHeader = false;
+        kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = CallsPerConnectionMax;
+        kestrel.Limits.Http2.InitialStreamWindowSize = CallWindowBytes;
+        // Leave room for heartbeats beside the offers that are being uploaded.
+        kestrel.Limits.Http2.InitialConnectionWindowSize = (OfferLimits.UploadsMax + 1) * CallWindowBytes;
+        (kestrel.Limits.Http2.KeepAlivePingDelay, kestrel.Limits.Http2.KeepAlivePingTimeout) = (PingAfter, PongWithin);
+        kestrel.Listen(address, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http2;
+            listen.UseHttps(new HttpsConnectionAdapterOptions
+            {
+                ServerCertificate = keys.Certificate.TargetCertificate,
+                ClientCertificateMode = ClientCertificateMode.AllowCertificate,
+                ClientCertificateValidation = (_, _, _) => true, // WriterDoor validates it
+                OnAuthenticate = (_, handshake) =>
+                {
+                    (handshake.CertificateChainPolicy, handshake.AllowTlsResume) = (NodeCertificates.NoChain, false);
+                    handshake.ServerCertificateContext = keys.Certificate; // a key rotation replaces it
+                },
+            });
+        });
+    }
+
+    private sealed class NodeLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

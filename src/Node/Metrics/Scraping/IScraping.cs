@@ -1,8 +1,0 @@
-namespace Weir.Node.Metrics.Scraping;
-
-/// <summary>A component that scrapes targets.</summary>
-internal interface IScraping
-{
-    /// <inheritdoc cref="ScrapeLoop.Scrapers"/>
-    IReadOnlyList<TargetScraper> Scrapers { get; }
-}

@@ -1,0 +1,199 @@
+using System.Globalization;
+using System.Text.Json;
+using Weir.Node.Operate.Requests;
+using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Logging;
+using Weir.Protocol.Cluster;
+using Weir.Protocol.Time;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
+using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
+
+namespace Weir.Node.Operate.DeadLetters;
+
+/// <summary>A dead letter as the API returns it.</summary>
+/// <param name="Id">Identifies the dead letter on its node. Pass a page's last id as <c>after</c> to get the next
+/// page.</param>
+/// <param name="Node">The node that stores the dead letter.</param>
+internal sealed record DeadLetterAnswer(
+    long Id, string Node, string Destination, string Endpoint, string Tenant, string Reason, int StatusCode,
+    string Detail, DateTimeOffset At, int Entries, int LineBytes, DateTimeOffset Oldest, DateTimeOffset Newest)
+{
+    public static DeadLetterAnswer Of(string node, StoredDeadLetter stored)
+    {
+        var letter = stored.Letter;
+        return new DeadLetterAnswer(
+            stored.Id, node, letter.Lane.Destination, DisplayUrl.ShowEndpoint(letter.Lane.Endpoint),
+            letter.Lane.Tenant, letter.Reason,
+            letter.StatusCode, letter.Detail, letter.At, letter.Facts.Entries, letter.Facts.LineBytes,
+            UnixNanoseconds.ToTime(letter.Facts.TimestampMin), UnixNanoseconds.ToTime(letter.Facts.TimestampMax));
+    }
+}
+
+/// <summary>The dead letters that a request resends or discards.</summary>
+/// <param name="Node">The node that stores the dead letters. Null means the node that receives the request.</param>
+internal sealed record ChosenLetters(IReadOnlyList<long> Ids, string? Node = null);
+
+/// <summary><c>/api/v1/deadletters</c>: lists, shows, resends and discards the dead letters of all nodes.</summary>
+/// <param name="letters">The dead letters in RabbitMQ. Null if there is no broker.</param>
+/// <param name="directories">Null unless this node is a writer of a fleet.</param>
+internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters? letters, Directories? directories)
+    : IAdminRoutes
+{
+    /// <summary>The node name that the API uses for dead letters stored in RabbitMQ.</summary>
+    public const string Broker = "@broker";
+
+    /// <summary>The highest and default <c>limit</c> for the dead letters in one response. A response exceeds its limit
+    /// only to keep together the dead letters of different nodes that have the same id.</summary>
+    public const int LettersMax = 1000;
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/api/v1/deadletters", ListAsync);
+        routes.MapGet("/api/v1/deadletters/{id:long}", ShowAsync);
+        routes.MapPost("/api/v1/deadletters/resend", ResendAsync);
+        routes.MapPost("/api/v1/deadletters/discard", DiscardAsync);
+    }
+
+    private async Task ListAsync(HttpContext context)
+    {
+        _ = long.TryParse(context.Request.Query["after"], CultureInfo.InvariantCulture, out var after);
+        if (!int.TryParse(context.Request.Query["limit"], CultureInfo.InvariantCulture, out var limit))
+            limit = LettersMax;
+        limit = Math.Clamp(limit, 1, LettersMax);
+        var wanted = context.Request.Query["node"].ToString();
+        var ofBroker = wanted is "" or Broker ? letters : null;
+        List<string> nodes = [];
+        var roster = Roster.Read(cluster.Members);
+        if (wanted.Length == 0) nodes.AddRange(roster.Running.Select(member => member.Id));
+        else if (NodeAnswers.TryFind(cluster, wanted, out var id, out var problem)) nodes.Add(id);
+        else if (ofBroker is null)
+        {
+            await ErrorResponse.WriteAsync(context, StatusCodes.Status404NotFound, problem, CommandCatalogue.Nodes);
+            return;
+        }
+
+        var answers = await Task.WhenAll(nodes.Select(node => cluster.Requests.AskAsync(node, new Request
+        {
+            ListDeadLetters = new ListDeadLetters { After = after, Limit = limit },
+        }, context.RequestAborted).AsTask()));
+        var missing = answers.Where(answer => answer.IsError).Select(answer => answer.Error).ToList();
+        if (wanted.Length == 0) missing.AddRange(roster.DescribeBacklogGaps());
+        var found = answers.Where(answer => !answer.IsError).SelectMany(answer =>
+            NodeAnswers.Read<List<DeadLetterAnswer>>(answer)).Select(NameEndpoint).ToList();
+        try
+        {
+            if (ofBroker is not null)
+            {
+                var page = await ofBroker.ListAsync(after, limit, context.RequestAborted);
+                found.AddRange(page.Letters.Select(letter => DeadLetterAnswer.Of(Broker, letter)));
+                if (page.HasUnread)
+                {
+                    missing.Add(
+                        $"{Broker}: too many dead letters to read at once: repeat the request to see others");
+                }
+            }
+        }
+        catch (IOException failure)
+        {
+            missing.Add($"{Broker}: {failure.Message}");
+        }
+
+        NodeAnswers.NameMissing(context, missing);
+        await AdminServer.JsonAsync(context, Page(found, limit));
+    }
+
+    /// <summary>Sorts the dead letters of all nodes by id and cuts them to a page. The next page starts after the last
+    /// id, so letters with the same id stay together even if that exceeds the limit.</summary>
+    private static List<DeadLetterAnswer> Page(List<DeadLetterAnswer> found, int limit)
+    {
+        var letters = found.OrderBy(letter => letter.Id).ThenBy(letter => letter.Node, StringComparer.Ordinal).ToList();
+        if (letters.Count <= limit) return letters;
+        var last = letters[limit - 1].Id;
+        return [.. letters.TakeWhile(letter => letter.Id <= last)];
+    }
+
+    private async Task ShowAsync(HttpContext context)
+    {
+        var id = long.Parse((string)context.Request.RouteValues["id"]!, CultureInfo.InvariantCulture);
+        var node = context.Request.Query["node"].ToString();
+        _ = int.TryParse(context.Request.Query["from"], CultureInfo.InvariantCulture, out var from);
+        if (node != Broker || letters is null)
+        {
+            await NodeAnswers.AskAsync(context, cluster, node.Length > 0 ? node : cluster.Self.Id,
+                new Request { ShowDeadLetter = new ShowDeadLetter { Id = id, From = from } }, NameEndpoint);
+            return;
+        }
+
+        await AskBrokerAsync(context, async () => await letters.FindAsync(id, context.RequestAborted) is { } found
+            ? DeadLetterContent.Of(Broker, found, from) : null);
+    }
+
+    /// <summary>Replaces the opaque name by which a host knows the endpoint with its real name.</summary>
+    private DeadLetterAnswer NameEndpoint(DeadLetterAnswer letter)
+    {
+        var name = directories?.Reveal(letter.Endpoint)?.Name;
+        return name is null ? letter : letter with { Endpoint = DisplayUrl.ShowEndpoint(name) };
+    }
+
+    private DeadLetterContent NameEndpoint(NodeAnswer answer)
+    {
+        var content = NodeAnswers.Read<DeadLetterContent>(answer);
+        return content with { Letter = NameEndpoint(content.Letter) };
+    }
+
+    /// <param name="ask">Queries the broker. Returns null if the dead letter does not exist.</param>
+    private static async Task AskBrokerAsync(HttpContext context, Func<Task<object?>> ask)
+    {
+        try
+        {
+            if (await ask() is { } answer) await AdminServer.JsonAsync(context, answer);
+            else
+            {
+                await AdminServer.TextAsync(context, StatusCodes.Status404NotFound,
+                    "dead letter not found in the broker: see /api/v1/deadletters");
+            }
+        }
+        catch (IOException failure)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status502BadGateway, failure.Message);
+        }
+    }
+
+    private Task ResendAsync(HttpContext context) => SteerAsync(
+        context, ids => new Request { ResendDeadLetters = new ResendDeadLetters { Ids = { ids } } },
+        async (broker, ids) => new ResendAnswer(await broker.ResendAsync([.. ids], context.RequestAborted)));
+
+    private Task DiscardAsync(HttpContext context) => SteerAsync(
+        context, ids => new Request { DiscardDeadLetters = new DiscardDeadLetters { Ids = { ids } } },
+        async (broker, ids) => new DiscardAnswer(await broker.DiscardAsync([.. ids], context.RequestAborted)));
+
+    /// <param name="request">Creates the request for dead letters that a node stores.</param>
+    /// <param name="ask">Performs the action on dead letters that the broker stores.</param>
+    private async Task SteerAsync(
+        HttpContext context, Func<IReadOnlyList<long>, Request> request,
+        Func<IBrokerDeadLetters, IReadOnlyList<long>, Task<object?>> ask)
+    {
+        try
+        {
+            var wanted = await JsonText.ReadAsync<ChosenLetters>(context.Request);
+            var ids = wanted?.Ids ?? [];
+            if (wanted?.Node == Broker && letters is not null)
+            {
+                await AskBrokerAsync(context, () => ask(letters, ids));
+                return;
+            }
+
+            await NodeAnswers.AskAsync(context, cluster, wanted?.Node ?? cluster.Self.Id, request(ids));
+        }
+        catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
+                "the body must be JSON, {\"ids\": [1, 2], \"node\": \"…\"}, with the ids that /api/v1/deadletters "
+                + "lists for that node");
+        }
+    }
+}

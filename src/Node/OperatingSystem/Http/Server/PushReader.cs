@@ -1,0 +1,60 @@
+using System.IO.Compression;
+
+namespace Weir.Node.OperatingSystem.Http.Server;
+
+/// <summary>Reads the body of a push, and decompresses gzip or deflate.</summary>
+internal static class PushReader
+{
+    /// <summary>The initial buffer size. It does not follow <c>Content-Length</c>, because a client can claim any
+    /// length at no cost.</summary>
+    private const int BufferMin = 16 * 1024;
+
+    /// <summary>The factor by which a body's size is reserved. It briefly exists twice in memory: when its buffer
+    /// grows, and when it is decoded.</summary>
+    private const int Copies = 2;
+
+    /// <param name="bytesMax">The size limit of the body, after gzip or deflate is decompressed.</param>
+    /// <param name="share">The share in which the body's memory is reserved before it is allocated.</param>
+    /// <exception cref="PushException">The body is too large, or its compression is unsupported or invalid.</exception>
+    /// <exception cref="PushesBusyException">Other pushes hold too much.</exception>
+    public static async Task<ReadOnlyMemory<byte>> ReadAsync(
+        HttpContext context, long bytesMax, PushShare share, CancellationToken cancel)
+    {
+        var encoding = context.Request.Headers.ContentEncoding.ToString();
+        await using var source = encoding switch
+        {
+            "" or "snappy" => context.Request.Body,
+            "gzip" => new GZipStream(context.Request.Body, CompressionMode.Decompress, leaveOpen: true),
+            "deflate" => new ZLibStream(context.Request.Body, CompressionMode.Decompress, leaveOpen: true),
+            _ => throw new PushException($"Content-Encoding {encoding} is not supported: use gzip, deflate or none"),
+        };
+        var expected = source == context.Request.Body ? context.Request.ContentLength ?? bytesMax : bytesMax;
+        byte[] body = [];
+        var used = 0;
+        try
+        {
+            while (true)
+            {
+                if (used > bytesMax)
+                    throw new PushException($"the push is larger than {bytesMax} bytes") { IsTooLarge = true };
+                if (used == body.Length) Grow(ref body, Math.Min(expected, bytesMax), share);
+                var read = await source.ReadAsync(body.AsMemory(used), cancel);
+                if (read == 0) return body.AsMemory(0, used);
+                used += read;
+            }
+        }
+        catch (InvalidDataException malformed)
+        {
+            throw new PushException($"the body is not valid {encoding}: {malformed.Message}");
+        }
+    }
+
+    /// <summary>Doubles the buffer, up to one byte more than the limit, so that an oversized body is
+    /// detected.</summary>
+    private static void Grow(ref byte[] body, long bytesMax, PushShare share)
+    {
+        var bytes = (int)Math.Min(Math.Max(body.Length * 2L, BufferMin), bytesMax + 1);
+        share.Hold((long)bytes * Copies);
+        Array.Resize(ref body, bytes);
+    }
+}

@@ -1,0 +1,58 @@
+using System.Globalization;
+
+namespace Weir.Node.OperatingSystem.Linux;
+
+/// <summary>Limits the heap by the cgroup's <c>memory.high</c>, which systemd's <c>MemoryHigh=</c> sets. The runtime
+/// only reads <c>memory.max</c>, and the kernel throttles a process that grows beyond <c>memory.high</c>.</summary>
+internal static class HeapLimit
+{
+    private const string Setting = "GCHeapHardLimit";
+    private const string Unified = "0::";
+
+    /// <summary>The heap limit as a share of <c>memory.high</c>. The runtime uses the same share of
+    /// <c>memory.max</c>.</summary>
+    private const double Share = 0.75;
+
+    /// <summary>The lowest heap limit. Exceeding <c>memory.high</c> only slows the process, so a tiny value must not
+    /// make it fail.</summary>
+    private const long BytesMin = 48 * 1024 * 1024;
+
+    /// <summary>Lowers the runtime's limit. Call it before anything is sized by that limit.</summary>
+    public static void Apply()
+    {
+        var isExplicit = Environment.GetEnvironmentVariable($"DOTNET_{Setting}") is not null
+            || Environment.GetEnvironmentVariable($"DOTNET_{Setting}Percent") is not null;
+        if (isExplicit || Find("/proc/self/cgroup", "/sys/fs/cgroup") is not { } bytes
+            || bytes >= GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) return;
+        AppContext.SetData(Setting, (ulong)bytes);
+        GC.RefreshMemoryLimit();
+    }
+
+    /// <param name="membership">The file that names the process's cgroups.</param>
+    /// <param name="mount">The root of cgroups v2.</param>
+    /// <returns>The heap's limit in bytes; null unless the cgroup or a parent has a <c>memory.high</c>.</returns>
+    public static long? Find(string membership, string mount)
+    {
+        var line = Array.Find(ReadLines(membership), one => one.StartsWith(Unified, StringComparison.Ordinal));
+        var lowest = long.MaxValue;
+        for (var group = line?[Unified.Length..]; group is not null; group = Path.GetDirectoryName(group))
+        {
+            if (ReadLines(Path.Join(mount, group, "memory.high")) is [var text]
+                && long.TryParse(text, CultureInfo.InvariantCulture, out var high)) lowest = Math.Min(lowest, high);
+        }
+
+        return lowest == long.MaxValue ? null : Math.Max((long)(lowest * Share), BytesMin);
+    }
+
+    private static string[] ReadLines(string path)
+    {
+        try
+        {
+            return File.Exists(path) ? File.ReadAllLines(path) : [];
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+}

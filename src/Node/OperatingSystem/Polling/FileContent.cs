@@ -1,0 +1,55 @@
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Foundation.Text;
+using Weir.Routing.Pipeline.Components;
+
+namespace Weir.Node.OperatingSystem.Polling;
+
+/// <summary>Reads small files into memory.</summary>
+internal static class FileContent
+{
+    /// <summary>The size limit. A larger file is unlikely to be a secret, a list or a module, and is
+    /// rejected.</summary>
+    public const int BytesMax = 16 * 1024 * 1024;
+
+    /// <exception cref="ComponentException">The file cannot be read, or is too large.</exception>
+    public static async ValueTask<string> ReadAsync(string path, CancellationToken cancel) =>
+        TextDecoding.Decode(await ReadBytesAsync(path, cancel), out _);
+
+    /// <inheritdoc cref="ReadAsync(string, CancellationToken)"/>
+    public static async ValueTask<SourceFile> ReadFileAsync(string path, CancellationToken cancel) =>
+        SourceFile.Decode(path, await ReadBytesAsync(path, cancel));
+
+    /// <summary>Reads a stream to its end.</summary>
+    /// <exception cref="ComponentException">The stream is longer than <see cref="BytesMax"/>.</exception>
+    public static async ValueTask<byte[]> ReadAsync(string name, Stream stream, CancellationToken cancel)
+    {
+        using var content = new MemoryStream();
+        var buffer = new byte[16 * 1024];
+        int read;
+        while ((read = await stream.ReadAsync(buffer, cancel)) > 0)
+        {
+            content.Write(buffer, 0, read);
+            if (content.Length > BytesMax) throw new ComponentException($"{name} has more than {BytesMax} bytes");
+        }
+
+        return content.ToArray();
+    }
+
+    private static async ValueTask<byte[]> ReadBytesAsync(string path, CancellationToken cancel)
+    {
+        try
+        {
+            await using var file = new FileStream(
+                path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 4096, useAsync: true);
+            return await ReadAsync(path, file, cancel);
+        }
+        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw new ComponentException($"{path} cannot be read: there is no such file");
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            throw new ComponentException($"{path} cannot be read: {unreadable.Message}");
+        }
+    }
+}

@@ -1,5 +1,0 @@
-namespace Weir.Node.Sources.Files.Globbing;
-
-/// <summary>A glob is invalid.</summary>
-public sealed class GlobException(string pattern, string reason)
-    : Exception($"invalid glob \"{pattern}\": {reason}");

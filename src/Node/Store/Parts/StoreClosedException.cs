@@ -1,4 +1,0 @@
-namespace Weir.Node.Store.Parts;
-
-/// <summary>The store has no open file at present. A later attempt can succeed.</summary>
-internal sealed class StoreClosedException() : IOException("the store is not open: run weir status on its node");

@@ -1,0 +1,29 @@
+using System.IO.Hashing;
+using System.Text;
+using Weir.Node.Watch.HostChecks.Model;
+using Weir.Protocol.Cluster;
+
+namespace Weir.Node.Watch.HostChecks.Containers;
+
+/// <summary>Keeps the <see cref="EngineRecord"/> of one engine across restarts. One writer at a time.</summary>
+/// <param name="folder">The folder of the file; null disables storing.</param>
+/// <seealso href="docs/formats/service-record.md"/>
+internal sealed class RecordFile(string? folder, string address)
+    : ChecksumFile(folder, $"services-{XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(address)):x16}")
+{
+    private const int Format = 1;
+
+    public EngineRecord Load()
+    {
+        var record = Load(EngineRecord.Parser, stored => stored.Format == Format);
+        if (record is null) return new EngineRecord { Format = Format };
+        // A record can have a successful exit only for the container. Copy it to the service.
+        foreach (var finished in record.Containers.Values.Where(container => container.ExitReason == "finished"))
+        {
+            var service = record.FindService(finished.GetServiceKey());
+            if (service?.LastExitAt == finished.ExitAt) service.FinishedAt = finished.ExitAt;
+        }
+
+        return record;
+    }
+}
