@@ -66,7 +66,8 @@ public sealed class FileWatchesTests : IDisposable
 
     private void Watch(string name, Action<FileChange> changed)
     {
-        using var file = File.OpenHandle(PathOf(name), FileMode.CreateNew, FileAccess.Write);
+        File.Create(PathOf(name)).Dispose();
+        using var file = File.OpenHandle(PathOf(name)); // read-only, as in a tail: a writer's close is an event
         Assert.NotNull(_watches.TryWatch(file, change =>
         {
             changed(change);

@@ -200,8 +200,11 @@ public sealed class MonitorResourceTests
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var now = TimeProvider.System.GetUtcNow();
-        using var own = new CertificateRequest("CN=pay", key, HashAlgorithmName.SHA256)
-            .CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        var request = new CertificateRequest("CN=pay", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName("pay");
+        request.CertificateExtensions.Add(names.Build());
+        using var own = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
         await using var rig = await MonitorRig.CreateAsync(https: https =>
         {
             (https.ServerCertificate, https.ClientCertificateMode) = (own, ClientCertificateMode.RequireCertificate);
