@@ -67,7 +67,7 @@ namespace Weir.Node;
 // Answers of the admin endpoint.
 [JsonSerializable(typeof(ActorStatus))]
 [JsonSerializable(typeof(AlertsAnswer))]
-[JsonSerializable(typeof(List<ReceiverTest>))]
+[JsonSerializable(typeof(List<NotificationTest>))]
 [JsonSerializable(typeof(RulesAnswer))]
 [JsonSerializable(typeof(AuditAnswer))]
 [JsonSerializable(typeof(AuditProgress))]
@@ -195,7 +195,7 @@ namespace Weir.Node;
 [JsonSerializable(typeof(ObjectList<Pod>))]
 [JsonSerializable(typeof(ObjectList<PodLogsObject>))]
 [JsonSerializable(typeof(ObjectList<Service>))]
-[JsonSerializable(typeof(ObjectList<Workload>))]
+[JsonSerializable(typeof(ObjectList<PodOwner>))]
 internal sealed partial class JsonTypes : JsonSerializerContext
 {
     // This runs before any other code, because serializer options cannot be changed after their first use.

@@ -9,8 +9,8 @@ public sealed class SymbolRequestWriter
 {
     private static readonly string[] Suffixes = ["_bucket", "_count", "_sum", "_total", "_info"];
 
-    private readonly TextTable _symbols = new();
-    private readonly TextTable _families = new();
+    private readonly ByteStringSet _symbols = new();
+    private readonly ByteStringSet _families = new();
     private readonly List<Family> _described = []; // indexed like the names in _families
     private readonly FieldBuffer _all = new();
     private readonly FieldBuffer _series = new();

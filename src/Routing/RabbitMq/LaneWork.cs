@@ -6,7 +6,7 @@ namespace Weir.Routing.RabbitMq;
 
 /// <summary>A lane of a shard with its writer, which can be stopped and started again.</summary>
 internal sealed class LaneWork(
-    ShardLane lane, EndpointSettings endpoint, LaneGate gate, Supervisor supervisor, ShardContext context)
+    ShardLane lane, EndpointSettings endpoint, ShardLaneGate gate, Supervisor supervisor, ShardContext context)
     : IAsyncDisposable
 {
     private readonly Lock _starting = new();
@@ -18,7 +18,7 @@ internal sealed class LaneWork(
 
     public ShardLane Lane => lane;
 
-    public LaneGate Gate => gate;
+    public ShardLaneGate Gate => gate;
 
     public EndpointSettings Endpoint => endpoint;
 

@@ -25,7 +25,7 @@ internal sealed class ShardGate(IBrokerSession session, TimeProvider time)
     public void Close() => _isClosed = true;
 
     /// <summary>Creates the gate of one lane, which checks this gate and then <paramref name="next"/>.</summary>
-    public LaneGate Before(IPushGate next) => new(this, next, time);
+    public ShardLaneGate Before(IPushGate next) => new(this, next, time);
 
     public void Begin() => Interlocked.Increment(ref _pushes);
 
@@ -33,7 +33,7 @@ internal sealed class ShardGate(IBrokerSession session, TimeProvider time)
 }
 
 /// <summary>The gate of one lane of a shard.</summary>
-internal sealed class LaneGate(ShardGate shard, IPushGate next, TimeProvider time) : IPushGate
+internal sealed class ShardLaneGate(ShardGate shard, IPushGate next, TimeProvider time) : IPushGate
 {
     private IBrokerSession? _drain;
     private int _pushes;

@@ -64,7 +64,7 @@ public sealed partial class FolderTests
         Assert.Contains(new TypeReference(seam, typeof(ShardMetrics).FullName!), fromOutside); // in another module
         Assert.DoesNotContain(fromOutside, reference => reference.From != seam && !IsGenerated(reference.From));
 
-        static bool IsOfRabbitMq(string type) => FoldersOf(type) is ["Weir", _, "RabbitMq", ..];
+        static bool IsOfRabbitMq(string type) => FoldersOf(type).Contains("RabbitMq") && !IsGenerated(type);
         static bool IsGenerated(string type) => FoldersOf(type) is not ["Weir", ..];
     }
 

@@ -115,7 +115,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         {
             Links = links,
             Sharing = cluster.Participation.Members,
-            Facts = new NodeFacts(
+            Facts = new CollectorFacts(
                 identity.Id, ServedPath,
                 new OwnTrouble(cluster.Participation, RemotecfgOptions.BlockName, time).ReadAsync, ties.HostNameForm),
         };

@@ -52,5 +52,5 @@ internal sealed record NodeTies
     public Func<StoreUsage?> MeasureStore { get; init; } = () => null;
 
     /// <summary>The facts that the node reports to a configuration server.</summary>
-    public NodeFacts Facts { get; init; } = NodeFacts.None;
+    public CollectorFacts Facts { get; init; } = CollectorFacts.None;
 }

@@ -9,7 +9,7 @@ namespace Weir.Node.Collect.ContainerLogs;
 public sealed record TailLabels(LabelSet? Stdout, LabelSet? Stderr);
 
 /// <summary>Counts the outcomes of a container's lines since the counts were last reset.</summary>
-public record struct LineCounts
+public record struct LineOutcomes
 {
     public int Entries;
 
@@ -41,13 +41,13 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
 
     private long _resume = place.Resume;
     private long _finished = place.Finished;
-    private LinePrefix _flushed = place.Flushed;
+    private UnfinishedLine _flushed = place.Flushed;
     private PodRun? _run = place.Run;
     private Stream _stdout = new(place.Stdout);
     private Stream _stderr = new(place.Stderr);
     private DockerLogReader? _reader;
     private bool _isTerminal;
-    private LineCounts _counts;
+    private LineOutcomes _counts;
     private string _complaint = "";
 
     /// <summary>The decoding error that made this connection unusable, or "" if there is none.</summary>
@@ -120,7 +120,7 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
             Add(batch, labels.Stdout, stream.Unique(timestamp) + at, part, timestamp);
         }
 
-        (_resume, _flushed) = (timestamp, new LinePrefix(timestamp, line.Length));
+        (_resume, _flushed) = (timestamp, new UnfinishedLine(timestamp, line.Length));
     }
 
     /// <summary>Returns a buffer to read into. Call <see cref="Advance"/> with the number of bytes read.</summary>
@@ -151,7 +151,7 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
         while (batch.BytesUsed < LogBatch.ArenaDefault - LineBytesMax / 4 && batch.Count < BatchLinesMax)
         {
             if (_reader is null) return true;
-            if (machine is { IsWatching: true } && machine.Examine(_reader.PeekTimestamp()) != Doubt.None) break;
+            if (machine is { IsWatching: true } && machine.Examine(_reader.PeekTimestamp()) != LineDoubt.None) break;
             if (!(ended ? _reader.TryFlush(out var line) : _reader.TryRead(out line))) return true;
             Take(line, batch, labels, machine);
         }
@@ -165,7 +165,7 @@ public sealed class ContainerLines(ContainerPlace place) : IDisposable
     public void Finish(long finished) => _finished = finished;
 
     /// <summary>Returns the counts and resets them.</summary>
-    public LineCounts TakeCounts()
+    public LineOutcomes TakeCounts()
     {
         var counts = _counts;
         _counts = default;

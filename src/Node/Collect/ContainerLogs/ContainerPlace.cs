@@ -25,7 +25,7 @@ public readonly record struct StreamPlace(long Timestamp, int Lines, long Latest
 
 /// <summary>The first part of a line whose newline has not arrived yet.</summary>
 /// <param name="Length">The length in bytes, or 0 if there is no such line.</param>
-internal readonly record struct LinePrefix(long Timestamp, int Length);
+internal readonly record struct UnfinishedLine(long Timestamp, int Length);
 
 /// <summary>The run of a pod's container that is being read. Each run has a log of its own.</summary>
 /// <param name="Number">The container's restart count.</param>
@@ -65,7 +65,7 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
     public static ContainerPlace Start { get; } = new(0, default, default, 0);
 
     /// <summary>The part of the next, unfinished line that has already been delivered.</summary>
-    internal LinePrefix Flushed { get; init; }
+    internal UnfinishedLine Flushed { get; init; }
 
     /// <summary>Null for Docker, and until the status of a pod is known.</summary>
     internal PodRun? Run { get; init; }
@@ -171,7 +171,7 @@ public sealed record ContainerPlace(long Resume, StreamPlace Stdout, StreamPlace
             new StreamPlace(numbers[4], (int)numbers[5], numbers[6]),
             numbers[7])
         {
-            Flushed = new LinePrefix(numbers[8], (int)numbers[9]),
+            Flushed = new UnfinishedLine(numbers[8], (int)numbers[9]),
             Run = parts[0] == "2" ? new PodRun((int)numbers[10], numbers[11]) : null,
         };
         return true;

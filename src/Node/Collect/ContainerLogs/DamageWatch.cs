@@ -25,20 +25,20 @@ internal sealed class DamageWatch
 
     /// <param name="position">The timestamp of the last line that was read before this response, or 0 if this response
     /// has repeated that line.</param>
-    public Doubt Examine(long next, long position)
+    public LineDoubt Examine(long next, long position)
     {
-        if (_end == 0) return Doubt.None;
-        if (next > _end) return Doubt.EndMissing;
-        if (_maySearch && (position > 0 || (_isBeforeRun && next >= _runStart))) return Doubt.MayBeDamaged;
+        if (_end == 0) return LineDoubt.None;
+        if (next > _end) return LineDoubt.EndMissing;
+        if (_maySearch && (position > 0 || (_isBeforeRun && next >= _runStart))) return LineDoubt.MayBeDamaged;
         _isBeforeRun = next < _runStart;
         if (next == _end) _end = 0;
-        return Doubt.None;
+        return LineDoubt.None;
     }
 
     /// <summary>Clears a suspicion after a search has found no damage.</summary>
-    public void Dismiss(Doubt doubt)
+    public void Dismiss(LineDoubt doubt)
     {
         _maySearch = false;
-        if (doubt == Doubt.EndMissing) _end = 0;
+        if (doubt == LineDoubt.EndMissing) _end = 0;
     }
 }

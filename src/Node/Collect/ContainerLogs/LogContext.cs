@@ -119,7 +119,7 @@ internal abstract record LogContext(
     /// <exception cref="IOException">The server cannot be queried now.</exception>
     internal virtual Task<bool> WasWeirAsync(string name, CancellationToken cancel) => Task.FromResult(false);
 
-    internal abstract void Count(in LineCounts counts);
+    internal abstract void Count(in LineOutcomes counts);
 
     /// <summary>Called when a reader starts or stops waiting for the pipeline to accept a batch.</summary>
     internal virtual void NoteSending(bool isSending)

@@ -33,7 +33,7 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
     private readonly SourceKey _source = new(context.Host.Id, progress.Id);
     private readonly FanOut _inlet = new(context.Receivers) { Source = context.Host };
     private volatile ContainerPlace _sent = start;
-    private LinePrefix _unfinished;
+    private UnfinishedLine _unfinished;
     private long _unfinishedSince;
 
     public ContainerLines Lines { get; } = new(start) { KeepsEmptyLines = context.KeepsEmptyLines };
@@ -145,7 +145,7 @@ internal sealed class LogOutput(LogContext context, ContainerProgress progress, 
     /// <returns>How long the log has ended with this unfinished line.</returns>
     private TimeSpan NoteUnfinished(long timestamp, byte[] line)
     {
-        var prefix = new LinePrefix(timestamp, line.Length);
+        var prefix = new UnfinishedLine(timestamp, line.Length);
         if (prefix != _unfinished) _unfinishedSince = context.Host.Time.GetTimestamp();
         _unfinished = prefix;
         return context.Host.Time.GetElapsedTime(_unfinishedSince);

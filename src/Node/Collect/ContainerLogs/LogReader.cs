@@ -38,7 +38,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
     /// without delivering a line.</param>
     /// <exception cref="IOException">The connection broke. The lines that had arrived were sent to the
     /// pipeline.</exception>
-    public async Task<ReadOutcome> ReadAsync(
+    public async Task<LogReadOutcome> ReadAsync(
         LogTraits traits, Func<LogGap, bool> tryAcceptGap, CancellationToken cancel)
     {
         var probe = new LogProbe(context, progress.Id, traits);
@@ -50,9 +50,9 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
             traits.AtDamage == DamageResponse.SkipRecords && !_machine.HasOpened && _lines.Place.IsAtLine;
         var connection = mayBeDamaged ? await Search(probe).OpenAfterDamageAsync(hasEvidence: false, cancel) : null;
         connection ??= await Search(probe).OpenAsync(_machine.IsTruncated, progress.NoteSuccess, cancel);
-        if (connection is null) return ReadOutcome.Gone;
+        if (connection is null) return LogReadOutcome.Gone;
         var outcome = await FollowAsync(connection, probe, tryAcceptGap, cancel);
-        if (outcome != ReadOutcome.Failed || traits.Server != LogServer.Docker) return outcome;
+        if (outcome != LogReadOutcome.Failed || traits.Server != LogServer.Docker) return outcome;
 
         connection = await Search(probe).OpenAfterDamageAsync(hasEvidence: true, cancel);
         return connection is null ? outcome : await FollowAsync(connection, probe, tryAcceptGap, cancel);
@@ -71,10 +71,10 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
             Report(new LogGap(Math.Min(last, Now), Now, GapCause.Unverified));
     }
 
-    private async Task<ReadOutcome> FollowAsync(
+    private async Task<LogReadOutcome> FollowAsync(
         LogConnection connection, LogProbe probe, Func<LogGap, bool> tryAcceptGap, CancellationToken cancel)
     {
-        ReadOutcome outcome;
+        LogReadOutcome outcome;
         try
         {
             Begin(connection, probe.Traits);
@@ -150,7 +150,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
 
     private async Task<LogConnection?> SearchDamageAsync(LogProbe probe, CancellationToken cancel)
     {
-        var hasEvidence = _machine.Doubt == Doubt.EndMissing;
+        var hasEvidence = _machine.Doubt == LineDoubt.EndMissing;
         try
         {
             if (await Search(probe).OpenAfterDamageAsync(hasEvidence, cancel) is { } replacement) return replacement;
@@ -183,7 +183,7 @@ internal sealed class LogReader(LogContext context, ContainerProgress progress, 
         // to compare.
         var isEmpty = probe.Traits.Server == LogServer.Kubelet && await probe.IsEmptyAsync(cancel);
         var replacement = isEmpty ? null : await Search(probe).TryReopenAsync(isPolling, cancel);
-        if (replacement is null && isPolling && _machine.Doubt == Doubt.None)
+        if (replacement is null && isPolling && _machine.Doubt == LineDoubt.None)
             throw new IOException("the truncated log cannot be opened again");
         if (replacement is not null && _machine.Prefers(replacement.FirstTimestamp)) return replacement;
         var gap = _machine.Keep(isEmpty ? Now : replacement?.FirstTimestamp ?? 0);

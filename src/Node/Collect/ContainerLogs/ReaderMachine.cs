@@ -58,7 +58,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
 
     public ReaderState State { get; private set; }
 
-    public Doubt Doubt { get; private set; }
+    public LineDoubt Doubt { get; private set; }
 
     public ReaderStep Step { get; private set; }
 
@@ -100,40 +100,40 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
         // After a jump in the timestamps, the last line read may have been the end of a log file, because the server
         // skips only there. If rotation has deleted just that file, the position is gone but no line is missing. So a
         // gap as short as a normal pause of this log does not count as a loss.
-        _usualPause = Doubt is Doubt.JumpInBurst or Doubt.JumpWhileBlocked ? _lag.WindowSpan : 0;
+        _usualPause = Doubt is LineDoubt.JumpInBurst or LineDoubt.JumpWhileBlocked ? _lag.WindowSpan : 0;
         _lag = new FollowerLag(traits);
         _lease = traits.DropsLinesAfterExit && !traits.IsFinite ? new RunLease(place.IsAtLine) : null;
         _position = place.IsAtLine ? place.Latest : 0;
         // Do not examine the line that caused the reconnection again. It existed before this request, whatever the
         // server's clock says.
-        _provenUntil = Math.Max(opening.RequestedAt, Doubt == Doubt.None ? 0 : _next);
+        _provenUntil = Math.Max(opening.RequestedAt, Doubt == LineDoubt.None ? 0 : _next);
         _clockCheckedAt = elapsed;
         _isKept = false;
-        SetDoubt(Doubt.None);
+        SetDoubt(LineDoubt.None);
     }
 
     /// <summary>The server has ended the response.</summary>
     public void NoteResponseEnded()
     {
-        if (_damage.IsEndDue) SetDoubt(Doubt.EndMissing);
+        if (_damage.IsEndDue) SetDoubt(LineDoubt.EndMissing);
         else Step = ReaderStep.Close;
     }
 
     /// <summary>Ends the read, also after a broken connection.</summary>
     /// <param name="hasError">The last response had an error in its body.</param>
-    public ReadOutcome EndRead(bool hasError)
+    public LogReadOutcome EndRead(bool hasError)
     {
-        var outcome = ReadOutcome.Nothing;
-        if (_hasProgress || Step is ReaderStep.Rewind or ReaderStep.Retreat) outcome = ReadOutcome.More;
-        else if (hasError || IsOpen) outcome = ReadOutcome.Failed;
-        var hasFailed = outcome == ReadOutcome.Failed;
+        var outcome = LogReadOutcome.Nothing;
+        if (_hasProgress || Step is ReaderStep.Rewind or ReaderStep.Retreat) outcome = LogReadOutcome.More;
+        else if (hasError || IsOpen) outcome = LogReadOutcome.Failed;
+        var hasFailed = outcome == LogReadOutcome.Failed;
         if (Step == ReaderStep.Close)
         {
             if ((!hasFailed || _wasDrained) && State != ReaderState.Polling) runs.NoteDrained();
             _isTruncated = false;
         }
 
-        Doubt = Doubt.None;
+        Doubt = LineDoubt.None;
         if (State != ReaderState.Stalled) State = hasFailed ? ReaderState.Failing : ReaderState.Ended;
         return outcome;
     }
@@ -157,13 +157,13 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
 
     /// <summary>Examines the next line while <see cref="IsWatching"/>.</summary>
     /// <param name="next">The timestamp of the next line, or 0 if it is unknown.</param>
-    public Doubt Examine(long next)
+    public LineDoubt Examine(long next)
     {
-        if (next == 0) return Doubt.None;
+        if (next == 0) return LineDoubt.None;
         _next = next;
         if (next <= _position) _position = 0;
         SetDoubt(FindDoubt(next));
-        if (Doubt == Doubt.FollowerWoke) _isTruncated = false;
+        if (Doubt == LineDoubt.FollowerWoke) _isTruncated = false;
         return Doubt;
     }
 
@@ -189,7 +189,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     public void NoteGap(bool isAccepted)
     {
         _position = 0;
-        SetDoubt(Doubt.None);
+        SetDoubt(LineDoubt.None);
         if (!isAccepted) Step = ReaderStep.Retreat;
     }
 
@@ -197,15 +197,15 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     public void NoteIntact()
     {
         _damage.Dismiss(Doubt);
-        SetDoubt(Doubt.None);
+        SetDoubt(LineDoubt.None);
     }
 
-    /// <summary>Renews the lease and resumes reading after <see cref="Doubt.MayHaveExited"/>, because the container is
-    /// still running.</summary>
+    /// <summary>Call this when the engine confirms that the container is running. Renews the lease, and releases a line
+    /// that <see cref="LineDoubt.MayHaveExited"/> has held back.</summary>
     public void NoteRunning(long askedAt)
     {
         _lease?.Renew(askedAt + _opening.ServerAhead);
-        SetDoubt(Doubt.None);
+        SetDoubt(LineDoubt.None);
     }
 
     /// <summary>Whether to switch to a new connection. Its first line must be early enough that no unread line is
@@ -214,7 +214,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     /// <param name="first">The timestamp of the new connection's first line.</param>
     public bool Prefers(long first) => Doubt switch
     {
-        Doubt.None => State == ReaderState.Polling || first <= _lag.Last,
+        LineDoubt.None => State == ReaderState.Polling || first <= _lag.Last,
         _ => first <= _next,
     };
 
@@ -226,11 +226,11 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     {
         var doubt = Doubt;
         _isKept = true;
-        SetDoubt(Doubt.None);
-        if (doubt == Doubt.None) return null;
-        if (doubt == Doubt.FollowerWoke) State = ReaderState.Following;
+        SetDoubt(LineDoubt.None);
+        if (doubt == LineDoubt.None) return null;
+        if (doubt == LineDoubt.FollowerWoke) State = ReaderState.Following;
         _lease = null;
-        var isInFirstFile = doubt == Doubt.JumpInBurst && _isFromStart && !_lag.MayHaveFilledFile;
+        var isInFirstFile = doubt == LineDoubt.JumpInBurst && _isFromStart && !_lag.MayHaveFilledFile;
         if (isInFirstFile)
         {
             _provenUntil = _next;
@@ -239,7 +239,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
 
         _provenUntil = Math.Max(_next, first == 0 ? _readAt : first - 1);
         // A kubelet serves only its newest file, so it is routine that a new connection begins later.
-        var isRoutine = doubt == Doubt.JumpWhileBlocked && first > 0 && !_lag.IsInBurst;
+        var isRoutine = doubt == LineDoubt.JumpWhileBlocked && first > 0 && !_lag.IsInBurst;
         return isRoutine ? null : new LogGap(_lag.Last, _provenUntil, GapCause.Unverified);
     }
 
@@ -260,7 +260,7 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
     public ReaderStep TakeStep(TimeSpan elapsed)
     {
         var step = _planned;
-        if (step == ReaderStep.SearchDamage) SetDoubt(Doubt.EndMissing);
+        if (step == ReaderStep.SearchDamage) SetDoubt(LineDoubt.EndMissing);
         if (step == ReaderStep.Replace) Step = step;
         if (State == ReaderState.Failing) State = FirstState;
         // The log counts as stalled only if the last check found unread lines or timed out. Any other error may have
@@ -302,32 +302,33 @@ internal sealed class ReaderMachine(double spread, RunMachine runs)
 
     private bool MayHaveMissedRotation => State == ReaderState.CatchingUp && _traits.MissesEarlyRotation;
 
-    private void SetDoubt(Doubt doubt)
+    private void SetDoubt(LineDoubt doubt)
     {
         Doubt = doubt;
         Step = doubt switch
         {
-            Doubt.None => ReaderStep.Read,
-            Doubt.PositionGone => ReaderStep.PassGap,
-            Doubt.MayHaveExited => ReaderStep.RenewLease,
-            Doubt.EndMissing or Doubt.MayBeDamaged => ReaderStep.SearchDamage,
+            LineDoubt.None => ReaderStep.Read,
+            LineDoubt.PositionGone => ReaderStep.PassGap,
+            LineDoubt.MayHaveExited => ReaderStep.RenewLease,
+            LineDoubt.EndMissing or LineDoubt.MayBeDamaged => ReaderStep.SearchDamage,
             _ => ReaderStep.Replace,
         };
     }
 
-    private Doubt FindDoubt(long next)
+    private LineDoubt FindDoubt(long next)
     {
-        if (_lease?.TryAdmitLine(_readAt) == false) return Doubt.MayHaveExited;
+        if (_lease?.TryAdmitLine(_readAt) == false) return LineDoubt.MayHaveExited;
         var damage = _damage.Examine(next, _position);
-        if (damage != Doubt.None) return damage;
-        if (_position > 0) return Doubt.PositionGone;
-        if (next <= _provenUntil) return Doubt.None;
+        if (damage != LineDoubt.None) return damage;
+        if (_position > 0) return LineDoubt.PositionGone;
+        if (next <= _provenUntil) return LineDoubt.None;
         // In a truncated log, a line written after the response began shows that streaming has resumed. A future
         // timestamp does not count: it was written before the clock was set back.
-        if (_isTruncated) return next > _opening.AnsweredAt && next <= _readAt ? Doubt.FollowerWoke : Doubt.None;
-        if (_lag.IsJumpWhileBlocked(next)) return Doubt.JumpWhileBlocked;
+        if (_isTruncated)
+            return next > _opening.AnsweredAt && next <= _readAt ? LineDoubt.FollowerWoke : LineDoubt.None;
+        if (_lag.IsJumpWhileBlocked(next)) return LineDoubt.JumpWhileBlocked;
         var maySkip = _lag.IsJumpInBurst(next) && (_lag.WasWaiting(next) || MayHaveMissedRotation);
-        return maySkip ? Doubt.JumpInBurst : Doubt.None;
+        return maySkip ? LineDoubt.JumpInBurst : LineDoubt.None;
     }
 
     private void PlanCheck(TimeSpan elapsed)

@@ -58,7 +58,7 @@ internal enum ReaderStep : byte
 }
 
 /// <summary>Why the next line must not be delivered yet.</summary>
-internal enum Doubt : byte
+internal enum LineDoubt : byte
 {
     None,
 
@@ -106,7 +106,7 @@ internal enum LogCheck : byte
 }
 
 /// <summary>The result of one read of a container's log.</summary>
-internal enum ReadOutcome : byte
+internal enum LogReadOutcome : byte
 {
     /// <summary>The log may have more lines: the read returned new ones, or it closed the connection early because of a
     /// gap or a clock that was set back.</summary>

@@ -63,7 +63,7 @@ internal sealed class RunMachine
     /// <summary>The result of the last inspection that found the container.</summary>
     public InspectedRun Status { get; private set; } = new(IsRunning: false, 0, 0);
 
-    public ReadOutcome Outcome { get; private set; }
+    public LogReadOutcome Outcome { get; private set; }
 
     /// <summary>The time of a container start that happened after the last log request, or 0 if none is
     /// known.</summary>
@@ -123,16 +123,16 @@ internal sealed class RunMachine
 
     public void NoteUnread() => State = RunState.Unread;
 
-    public void NoteRead(ReadOutcome outcome, LogTraits traits)
+    public void NoteRead(LogReadOutcome outcome, LogTraits traits)
     {
-        var mayLackEnd = Step == RunStep.Follow && traits.EndsEarly && outcome != ReadOutcome.Failed;
+        var mayLackEnd = Step == RunStep.Follow && traits.EndsEarly && outcome != LogReadOutcome.Failed;
         // These responses do not prove that the log was read to its end. For example, Podman polls the file every 250
         // ms, and stops early if it is gone.
         if (mayLackEnd || traits.DropsLinesAfterExit) State = RunState.Unread;
         Outcome = outcome;
         _lastRead = Step;
         if (mayLackEnd) Step = RunStep.Reread;
-        else if (Step != RunStep.Confirm || outcome != ReadOutcome.More) Step = RunStep.Inspect;
+        else if (Step != RunStep.Confirm || outcome != LogReadOutcome.More) Step = RunStep.Inspect;
     }
 
     public void NoteCompleted()
@@ -162,8 +162,8 @@ internal sealed class RunMachine
 
     private RunStep FindStepWhileRunning() => Outcome switch
     {
-        ReadOutcome.More => RunStep.Follow,
-        ReadOutcome.Failed => RunStep.Fail,
+        LogReadOutcome.More => RunStep.Follow,
+        LogReadOutcome.Failed => RunStep.Fail,
         _ => RunStep.Pause,
     };
 }

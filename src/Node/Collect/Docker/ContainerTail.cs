@@ -91,7 +91,7 @@ internal sealed record TailContext(
         return own?.Name == $"/{name}";
     }
 
-    internal override void Count(in LineCounts counts) => Metrics.Add(counts);
+    internal override void Count(in LineOutcomes counts) => Metrics.Add(counts);
 }
 
 /// <summary>Reads the log of one container from its last committed position, across restarts of the
@@ -270,7 +270,7 @@ internal sealed class ContainerTail(TailContext context, string id, string name,
 
     private async Task CompleteAsync(LogOutput output, CancellationToken cancel)
     {
-        if (Runs.Outcome == ReadOutcome.Failed)
+        if (Runs.Outcome == LogReadOutcome.Failed)
             context.Logs.ReportGap(id, new LogGap(output.Sent.Latest, Runs.Status.Finished, GapCause.Unverified));
         await output.EndAsync(LogEnd.Complete, cancel, Runs.Status.Finished);
         Runs.NoteCompleted();

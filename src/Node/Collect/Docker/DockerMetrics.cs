@@ -50,7 +50,7 @@ public sealed class DockerMetrics
 
     public Metric Containers { get; }
 
-    public void Add(in LineCounts counts)
+    public void Add(in LineOutcomes counts)
     {
         _entries.Add(counts.Entries);
         _unreadable.Add(counts.Unreadable);

@@ -6,7 +6,6 @@ using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Process;
 using Weir.Routing.Pipeline.Stages;
-using TenantStageOptions = Weir.Routing.Pipeline.Stages.TenantOptions;
 
 namespace Weir.Node.Collect.Sources;
 

@@ -122,7 +122,8 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     }
 
     private Reading Begin(EntryQuery query, LineSelection? selection, Action<FoundEntry> found) => new(
-        new HintedPipeline(query.Lines, query.WantedLabels), query.DetectsLevel ? new PushEntries(labelSets) : null,
+        new HintedPipeline(query.Lines, query.WantedLabels),
+        query.DetectsLevel ? new MultilineEntries(labelSets) : null,
         new StreamCache<LabelSet?>(labelSets, pushed => Select(pushed, query.Lines.Selector)), selection, found);
 
     private void Read(
@@ -244,6 +245,6 @@ internal sealed class StoreReader(LogStore store, LabelSets labelSets)
     /// <summary>The state that one query keeps from part to part.</summary>
     /// <param name="Entries">Null unless the query detects levels.</param>
     private sealed record Reading(
-        HintedPipeline Pipeline, PushEntries? Entries, StreamCache<LabelSet?> Streams, LineSelection? Selection,
+        HintedPipeline Pipeline, MultilineEntries? Entries, StreamCache<LabelSet?> Streams, LineSelection? Selection,
         Action<FoundEntry> Found);
 }

@@ -23,7 +23,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
         var from = store.Catalog.EvictedUntil;
         if (from == 0 || WithoutExpired(query).From >= from) return null;
         var reserved = FindReservedStarts(query);
-        var services = new List<ServiceHistory>();
+        var services = new List<ServiceReach>();
         var known = store.Catalog.ListStreams();
         var selected = reserved.Count == 0 ? [] : known.Rows.Where(
             stream => (query.Tenant is null || stream.Tenant == query.Tenant) && query.Filter.Selects(stream.Labels));
@@ -33,7 +33,7 @@ internal sealed class StoreSearch(LogStore store, LabelSets labelSets) : ILineSt
             if (starts.Min() >= from) continue;
             var tenant = streams.Key.Tenant == StoreRoutes.DefaultTenant ? "" : streams.Key.Tenant;
             var isPartial = starts.Contains(long.MaxValue) || !known.IsCompleteFrom(from);
-            services.Add(new ServiceHistory(tenant, streams.Key.Name, starts.Min(), isPartial));
+            services.Add(new ServiceReach(tenant, streams.Key.Name, starts.Min(), isPartial));
         }
 
         return new StoreHistory(

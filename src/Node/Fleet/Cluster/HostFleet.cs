@@ -181,7 +181,7 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         await AdminServer.JsonAsync(context, new CheckReport(startedAt, IsRunning: false, Tested: 1, Nodes: 1)
         {
             Summary = [$"Only this host was tested. It reaches {Amount.Of(reached, "writer")}."],
-            Groups = PathGroups.Create([new CheckedNode(_member.Id, _settings.NodeName) { Paths = paths }], _ => ""),
+            Groups = PathGroups.Create([new TestedNode(_member.Id, _settings.NodeName) { Paths = paths }], _ => ""),
         });
     }
 

@@ -33,7 +33,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     // The start of the ids of the remote components.
     private const string Scope = RemotecfgOptions.BlockName + "/";
 
-    private readonly NodeFacts _node;
+    private readonly CollectorFacts _node;
     private readonly CollectorClient _client;
     private readonly WakeSignal _wake;
     private readonly RemotecfgMetrics _metrics;
@@ -51,7 +51,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
     private bool _isRegistered;
     private ITimer? _holdTimer; // ends the wait of the cached sources
 
-    public RemotecfgSetting(IComponentHost host, NodeFacts node)
+    public RemotecfgSetting(IComponentHost host, CollectorFacts node)
         : base(host)
     {
         _node = node;
@@ -74,7 +74,7 @@ internal sealed class RemotecfgSetting : Component<RemotecfgOptions>
 
     public override async Task RunAsync(CancellationToken cancel)
     {
-        if (ReferenceEquals(_node, NodeFacts.None))
+        if (ReferenceEquals(_node, CollectorFacts.None))
         {
             Host.Report([RolloutFaults.RemoteNotTested.Create()], "");
             await base.RunAsync(cancel);

@@ -107,4 +107,4 @@ internal sealed record UncountedNode(string Name, string Reason);
 /// <param name="Error">"" if the receiver has accepted the message.</param>
 /// <param name="Note">How the message was delivered, if the evaluator did not send it directly; or a hint about the
 /// error.</param>
-internal sealed record ReceiverTest(string Receiver, string Error, string? Note = null);
+internal sealed record NotificationTest(string Receiver, string Error, string? Note = null);

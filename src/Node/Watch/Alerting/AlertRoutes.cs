@@ -112,7 +112,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
     {
         var results = await service.Receivers.TestAsync(context.RequestAborted);
         await AdminServer.JsonAsync(
-            context, results.ConvertAll(result => new ReceiverTest(result.Name, result.Error, result.Note)));
+            context, results.ConvertAll(result => new NotificationTest(result.Name, result.Error, result.Note)));
     }
 
     /// <summary>Reads its arguments from query parameters, because the history of operator actions records the

@@ -123,7 +123,7 @@ internal static class AlertsCommand
 
     private static async Task<int> TestAsync(ParseResult parsed, AdminClient client, CancellationToken cancel)
     {
-        var results = await client.PostAsync<List<ReceiverTest>>($"{AlertRoutes.Path}/test", null, cancel);
+        var results = await client.PostAsync<List<NotificationTest>>($"{AlertRoutes.Path}/test", null, cancel);
         if (results.Count == 0) client.Screen.WriteLine($"There is no receiver. {SetupHint}");
         foreach (var (name, error, note) in results)
         {

@@ -41,7 +41,7 @@ internal sealed record PathGroup(bool IsWriter, int Count, IReadOnlyList<string>
 internal sealed record PathView(PathKind Kind, string Target, string Address, PathState State, string Cause);
 
 /// <summary>A node with the results of its tests.</summary>
-internal sealed record CheckedNode(string Id, string Name)
+internal sealed record TestedNode(string Id, string Name)
 {
     /// <summary>The writer's record; null if the node is a host.</summary>
     public KnownWriter? Writer { get; init; }

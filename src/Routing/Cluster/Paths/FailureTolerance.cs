@@ -6,13 +6,13 @@ namespace Weir.Routing.Cluster.Paths;
 /// <summary>Derives from the tested paths which deliveries the loss of each writer would stop. Does no I/O.</summary>
 internal sealed class FailureTolerance
 {
-    private readonly List<CheckedNode> _nodes;
-    private readonly List<CheckedNode> _hosts;
-    private readonly List<CheckedNode> _writers; // the writers that are or may be running
+    private readonly List<TestedNode> _nodes;
+    private readonly List<TestedNode> _hosts;
+    private readonly List<TestedNode> _writers; // the writers that are or may be running
     private readonly ILookup<string, string> _writersAt; // writer ids, by the address that reached them
     private readonly ILookup<string, string> _deliverers; // ids of writers that can deliver, by lane
 
-    public FailureTolerance(List<CheckedNode> nodes)
+    public FailureTolerance(List<TestedNode> nodes)
     {
         _nodes = nodes;
         _hosts = nodes.FindAll(node => node.Writer is null);
@@ -61,45 +61,45 @@ internal sealed class FailureTolerance
         };
     }
 
-    private static IEnumerable<PathResult> List(CheckedNode node, PathKind kind) =>
+    private static IEnumerable<PathResult> List(TestedNode node, PathKind kind) =>
         node.Paths?.Where(path => path.Kind == kind) ?? [];
 
-    private static IEnumerable<PathResult> ListWorking(CheckedNode node, PathKind kind) =>
+    private static IEnumerable<PathResult> ListWorking(TestedNode node, PathKind kind) =>
         List(node, kind).Where(path => path.State == PathState.Working);
 
     private static string NameLane(PathResult path) =>
         path.Tenant.Length > 0 ? $"{path.Endpoint} for tenant {path.Tenant}" : path.Endpoint;
 
-    private static string NameAll(IEnumerable<CheckedNode> nodes) =>
+    private static string NameAll(IEnumerable<TestedNode> nodes) =>
         PathGroups.Abbreviate([.. nodes.Select(node => node.Name)]);
 
     /// <summary>Whether a writer is reachable from some node, or could be serving hosts beyond a network
     /// partition.</summary>
-    private bool MayBeRunning(CheckedNode writer) => writer.IsLinked || _writersAt.Any(ids => ids.Contains(writer.Id))
+    private bool MayBeRunning(TestedNode writer) => writer.IsLinked || _writersAt.Any(ids => ids.Contains(writer.Id))
         || (writer.Writer!.IsExpected && _hosts.Exists(host => !host.IsLinked));
 
     private string NameWritersAt(string address) => NameAll(_nodes.Where(node => node.Writer is { } writer
         && (writer.Address == address || writer.ActorAddress == address || _writersAt[address].Contains(node.Id))));
 
-    private bool ReachesOther(CheckedNode host, CheckedNode lost) =>
+    private bool ReachesOther(TestedNode host, TestedNode lost) =>
         ListWorking(host, PathKind.Writer).Any(path => _writersAt[path.Address].Any(id => id != lost.Id));
 
     /// <returns>A working address that no writer advertises: a load balancer, or another name of one writer.</returns>
-    private string? FindIndirect(CheckedNode host) => ListWorking(host, PathKind.Writer).Select(path => path.Address)
+    private string? FindIndirect(TestedNode host) => ListWorking(host, PathKind.Writer).Select(path => path.Address)
         .FirstOrDefault(address => !_writers.Exists(writer => writer.Writer!.Address == address));
 
-    private IEnumerable<CheckedNode> ListDependents(CheckedNode lost) =>
+    private IEnumerable<TestedNode> ListDependents(TestedNode lost) =>
         _hosts.Where(host => host.Paths is not null && !ReachesOther(host, lost));
 
     /// <returns>A description of the delivery that the loss of this writer would stop; null if none is known.</returns>
-    private string? FindStop(CheckedNode lost)
+    private string? FindStop(TestedNode lost)
     {
         var survivors = _writers.FindAll(writer => writer.Id != lost.Id);
         if (survivors.Count == 0) return "all delivery stops: no other writer is running";
         return FindHostStop(lost, survivors) ?? FindEndpointStop(lost, survivors);
     }
 
-    private string? FindHostStop(CheckedNode lost, List<CheckedNode> survivors)
+    private string? FindHostStop(TestedNode lost, List<TestedNode> survivors)
     {
         var stopped = ListDependents(lost).Where(host => FindIndirect(host) is null).ToList();
         if (stopped.Count == 0) return null;
@@ -116,7 +116,7 @@ internal sealed class FailureTolerance
 
     /// <summary>Finds an endpoint whose delivery would stop. Any surviving writer can become a lane's owner, so each
     /// must be able to deliver or to reroute.</summary>
-    private string? FindEndpointStop(CheckedNode lost, List<CheckedNode> survivors)
+    private string? FindEndpointStop(TestedNode lost, List<TestedNode> survivors)
     {
         foreach (var writer in survivors)
         {
@@ -158,7 +158,7 @@ internal sealed class FailureTolerance
     }
 
     /// <summary>Finds a lane that only other writers have tested, because their lists of tenants differ.</summary>
-    private string? FindUntestedLane(CheckedNode writer)
+    private string? FindUntestedLane(TestedNode writer)
     {
         var own = List(writer, PathKind.Endpoint).ToList();
         var endpoints = own.Select(path => path.Endpoint).ToHashSet();
@@ -166,7 +166,7 @@ internal sealed class FailureTolerance
             .SelectMany(other => ListWorking(other, PathKind.Endpoint)).Where(path => endpoints.Contains(path.Endpoint))
             .Select(NameLane).Except(own.Select(NameLane)).FirstOrDefault();
 
-        static IEnumerable<ulong> ListEntries(CheckedNode node) =>
+        static IEnumerable<ulong> ListEntries(TestedNode node) =>
             node.Writer!.Endpoints.SelectMany(endpoint => endpoint.Policy?.Tenants ?? []);
     }
 
@@ -211,7 +211,7 @@ internal sealed class FailureTolerance
         }
     }
 
-    private static string DescribeEndpoints(CheckedNode writer) => string.Join('\n',
+    private static string DescribeEndpoints(TestedNode writer) => string.Join('\n',
         List(writer, PathKind.Endpoint).Select(path => $"{path.Endpoint} {path.Address}").Distinct()
             .Concat(writer.Writer!.Endpoints.Select(endpoint => endpoint.ToString())).Order(StringComparer.Ordinal));
 }

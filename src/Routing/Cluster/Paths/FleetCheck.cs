@@ -9,7 +9,7 @@ namespace Weir.Routing.Cluster.Paths;
 /// <summary>Asks all nodes to test their paths, one check at a time, and keeps the latest report. The request names no
 /// address: each node tests those that it is configured with. Thread-safe.</summary>
 internal sealed class FleetCheck(
-    Func<List<CheckedNode>> listNodes, Func<string, Request, CancellationToken, ValueTask<NodeAnswer>> ask,
+    Func<List<TestedNode>> listNodes, Func<string, Request, CancellationToken, ValueTask<NodeAnswer>> ask,
     TimeProvider time, Random random)
 {
     /// <summary>Limits the check to 150 hosts per second. Each host costs every writer a TLS handshake.</summary>
@@ -72,7 +72,7 @@ internal sealed class FleetCheck(
         }
     }
 
-    private async Task<List<CheckedNode>> TestAllAsync(CancellationToken cancel)
+    private async Task<List<TestedNode>> TestAllAsync(CancellationToken cancel)
     {
         var nodes = listNodes();
         var check = (ulong)random.NextInt64();
@@ -80,7 +80,7 @@ internal sealed class FleetCheck(
 
         // Test whether this writer can pace the check by probing itself. Behind NAT, it may not reach its own address.
         var own = nodes.Count > NodesPerTick ? await ProbeSelfAsync(cancel) : null;
-        List<Task<CheckedNode>> tests = [];
+        List<Task<TestedNode>> tests = [];
         foreach (var chunk in nodes.Chunk(NodesPerTick))
         {
             while (tests.Count(test => !test.IsCompleted) + chunk.Length > NodesAtOnceMax)
@@ -91,11 +91,11 @@ internal sealed class FleetCheck(
             await tick;
         }
 
-        List<CheckedNode> tested = [];
+        List<TestedNode> tested = [];
         foreach (var test in tests) tested.Add(await test);
         return tested;
 
-        async Task<CheckedNode> TestAsync(CheckedNode node)
+        async Task<TestedNode> TestAsync(TestedNode node)
         {
             var paths = node.IsLinked ? await PollAsync(node, check, cancel) : null;
             lock (_gate) _report = _report with { Tested = _report.Tested + 1 };
@@ -104,7 +104,7 @@ internal sealed class FleetCheck(
     }
 
     /// <returns>Null if the node does not report its paths.</returns>
-    private async Task<List<PathResult>?> PollAsync(CheckedNode node, ulong check, CancellationToken cancel)
+    private async Task<List<PathResult>?> PollAsync(TestedNode node, ulong check, CancellationToken cancel)
     {
         var deadline = new Deadline(time, node.Writer is null ? HostWithin : WriterWithin);
         while (deadline.Left > TimeSpan.Zero)

@@ -13,7 +13,7 @@ internal static class PathGroups
     /// <param name="nameWritersAt">Returns the names of the writers at an address.</param>
     /// <returns>The groups of hosts, those with the most failing paths first, and then each writer in order of
     /// name.</returns>
-    public static List<PathGroup> Create(IEnumerable<CheckedNode> nodes, Func<string, string> nameWritersAt)
+    public static List<PathGroup> Create(IEnumerable<TestedNode> nodes, Func<string, string> nameWritersAt)
     {
         var tested = nodes.Where(node => node.Paths is not null).OrderBy(node => node.Name, StringComparer.Ordinal)
             .ToLookup(node => node.Writer is not null);
@@ -22,7 +22,7 @@ internal static class PathGroups
             .OrderByDescending(same => same[0].Paths!.Count(path => path.State != PathState.Working)).Take(GroupsMax);
         return [.. hosts.Select(CreateGroup), .. tested[true].Select(writer => CreateGroup([writer]))];
 
-        PathGroup CreateGroup(List<CheckedNode> same) => new(
+        PathGroup CreateGroup(List<TestedNode> same) => new(
             same[0].Writer is not null, same.Count, [.. same.Take(NamesMax).Select(node => node.Name)],
             [.. same[0].Paths!.GroupBy(GetKey).Take(PathsMax).Select(paths => CreateView([.. paths], nameWritersAt))]);
     }

@@ -92,8 +92,8 @@ internal sealed class LaneBuilder : ISealer, IDisposable
     /// stops it.</summary>
     public bool IsRetired => Volatile.Read(ref _isRetired);
 
-    /// <summary>Appends a small batch on the caller's thread and takes ownership of it, if the worker has no other batch
-    /// to append.</summary>
+    /// <summary>Appends a small batch on the caller's thread and takes ownership of it, if the worker has no other
+    /// batch to append.</summary>
     /// <remarks>Waking the worker costs more than appending a few lines. The worker would also be scheduled behind all
     /// sources that woke at the same time, while their batches pile up.</remarks>
     /// <returns>False if the caller still owns the batch and has to post it.</returns>

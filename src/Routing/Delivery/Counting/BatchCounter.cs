@@ -44,7 +44,7 @@ internal sealed class BucketTally(LineCounter counter, string tenant, string gro
 /// <remarks>Apart from the first line of a stream or tally, a line allocates only if it reaches a stage of LogQL that
 /// needs strings, or is grouped with <c>without</c>, by its metadata or by <c>detected_level</c>.</remarks>
 internal sealed class BatchCounter(
-    LineCounter[] counters, Keywords?[] keywords, KeywordIndex index, StreamLevels levels)
+    LineCounter[] counters, KeywordSet?[] keywords, KeywordIndex index, StreamLevels levels)
 {
     /// <summary>The most pairs of a stream and a counter whose selection result is cached.</summary>
     private const int SelectionsMax = 200_000;
@@ -79,7 +79,7 @@ internal sealed class BatchCounter(
     {
         _tallies.Clear();
         Array.Clear(_latest);
-        var hasLookalikes = Keywords.HasLookalikes(batch.Bytes);
+        var hasLookalikes = KeywordSet.HasLookalikes(batch.Bytes);
         for (var i = 0; i < batch.Count; i++)
         {
             if (targetOf[i] < 0) continue;

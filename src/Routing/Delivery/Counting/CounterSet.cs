@@ -6,7 +6,7 @@ namespace Weir.Routing.Delivery.Counting;
 internal sealed class CounterSet
 {
     private readonly LineCounter[] _counters;
-    private readonly Keywords?[] _keywords;
+    private readonly KeywordSet?[] _keywords;
     private readonly KeywordIndex _index;
     private readonly StreamLevels _levels = new();
 
@@ -17,7 +17,7 @@ internal sealed class CounterSet
     public CounterSet(LineCounter[] counters)
     {
         _counters = counters;
-        _keywords = [.. counters.Select(counter => Keywords.Find(counter.Filter))];
+        _keywords = [.. counters.Select(counter => KeywordSet.Find(counter.Filter))];
         _index = new KeywordIndex(_keywords);
     }
 

@@ -18,7 +18,7 @@ internal sealed class KeywordIndex
     private readonly Probe?[] _probes = new Probe?[1 << HashBits];
 
     /// <param name="keywords">The keywords of each counter; null for a counter that has none.</param>
-    public KeywordIndex(IReadOnlyList<Keywords?> keywords)
+    public KeywordIndex(IReadOnlyList<KeywordSet?> keywords)
     {
         var owners = keywords.SelectMany((one, counter) => (one?.Words ?? []).Select(word => (word, counter)));
         foreach (var same in owners.GroupBy(one => one.word, one => one.counter, StringComparer.OrdinalIgnoreCase))

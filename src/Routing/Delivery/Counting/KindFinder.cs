@@ -56,7 +56,7 @@ internal sealed class KindFinder(LineCounter[] counters, OpenEntries entries)
                 {
                     isAwaited |= Leave(ref open);
                     target = targetOf[i];
-                    var origin = new EntryOrigin(destination, tenants[target], source);
+                    var origin = new JoinedSource(destination, tenants[target], source);
                     open = plan.Last = entries.Enter(plan.Last, origin, plan.Service);
                     open.Component = component;
                     open.LastLineMs = now.MonotonicMs;

@@ -12,7 +12,7 @@ internal sealed class LineCounting(TimeProvider time)
     private const int ReportBytesMax = 1 << 20;
 
     private readonly Lock _gate = new();
-    private readonly ClockWatch _clock = new(time);
+    private readonly ClockSetback _clock = new(time);
     private readonly CountTable _pending = new();
 
     /// <summary>Counts that have left their window. They have limits of their own, and displace no current ones.

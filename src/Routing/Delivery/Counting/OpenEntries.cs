@@ -8,7 +8,7 @@ namespace Weir.Routing.Delivery.Counting;
 /// outlives a change of the rules, so that a reload does not split a stack trace. Thread-safe.</summary>
 internal sealed class OpenEntries
 {
-    private readonly ConcurrentDictionary<EntryOrigin, OpenEntry> _sources = [];
+    private readonly ConcurrentDictionary<JoinedSource, OpenEntry> _sources = [];
     private readonly ConcurrentDictionary<(string Destination, string Tenant, ServiceIdentity Service), ReportedKinds>
         _services = [];
 
@@ -25,7 +25,7 @@ internal sealed class OpenEntries
     public IEnumerable<OpenEntry> All => _sources.Select(one => one.Value);
 
     /// <returns>The source's state, with its lock held. The caller must exit <see cref="OpenEntry.Gate"/>.</returns>
-    public OpenEntry Enter(OpenEntry? last, EntryOrigin origin, ServiceIdentity service)
+    public OpenEntry Enter(OpenEntry? last, JoinedSource origin, ServiceIdentity service)
     {
         for (var open = last?.Origin == origin ? last : null; ; open = null)
         {
@@ -60,7 +60,7 @@ internal sealed class OpenEntries
 
     public void Charge(int bytes) => Interlocked.Add(ref _bytes, bytes);
 
-    private OpenEntry Add(EntryOrigin origin, ServiceIdentity service)
+    private OpenEntry Add(JoinedSource origin, ServiceIdentity service)
     {
         var reported = _services.GetOrAdd((origin.Destination, origin.Tenant, service), key => new(key.Service));
         var created = new OpenEntry(this, origin, reported);

@@ -4,11 +4,11 @@ using Weir.Routing.Expressions.Entries;
 namespace Weir.Routing.Delivery.Counting;
 
 /// <summary>Identifies a source of lines that may be joined into entries, as <c>EntrySource</c> defines it.</summary>
-internal readonly record struct EntryOrigin(string Destination, string Tenant, ulong Source);
+internal readonly record struct JoinedSource(string Destination, string Tenant, ulong Source);
 
 /// <summary>Follows one source from batch to batch, and buffers its last entry until that entry has ended. Use it only
 /// while holding <see cref="Gate"/>.</summary>
-internal sealed class OpenEntry(OpenEntries table, EntryOrigin origin, ReportedKinds service)
+internal sealed class OpenEntry(OpenEntries table, JoinedSource origin, ReportedKinds service)
 {
     /// <summary>A buffer above this size is released when its entry ends.</summary>
     private const int KeptBytesMax = 1024;
@@ -19,7 +19,7 @@ internal sealed class OpenEntry(OpenEntries table, EntryOrigin origin, ReportedK
 
     public Lock Gate { get; } = new();
 
-    public EntryOrigin Origin => origin;
+    public JoinedSource Origin => origin;
 
     public ReportedKinds Service => service;
 

@@ -81,13 +81,13 @@ internal sealed class TenantsFile(string path, ISettingFiles files, TimeProvider
             var place = $"tenants[{tenants.Count}]";
             var (gap, mistake) = FindMistakes(item, "", gaps).OrderBy(one => IsSendable(one.Gap)).FirstOrDefault();
             var tenant = mistake is null || IsSendable(gap)
-                ? RecordReader.ReadSecret<TenantOptions>(item, place, out problem) : null;
+                ? YamlOptionsReader.ReadSecret<TenantOptions>(item, place, out problem) : null;
             var findings = tenant is null ? mistakes.Held : mistakes.Suspect;
             // If the mistake makes the tenant invalid, read only its id. It is then held, and the other tenants work.
             if (tenant is null && mistake is not null)
             {
                 var onlyId = new ObjectValue(((ObjectValue)item).Fields.Where(field => field.Key == "id"));
-                tenant = RecordReader.ReadSecret<TenantOptions>(onlyId, place, out problem);
+                tenant = YamlOptionsReader.ReadSecret<TenantOptions>(onlyId, place, out problem);
             }
 
             if (tenant is null) return null;

@@ -45,7 +45,8 @@ public static class JoinedLedger
                 var rest = RestOf(pair);
                 return whole with
                 {
-                    HandedOver = rest.Lines > lost ? new LineSum(rest.Lines - lost, Math.Max(rest.Bytes, 0)) : default,
+                    HandedOver =
+                        rest.Lines > lost ? new LineVolume(rest.Lines - lost, Math.Max(rest.Bytes, 0)) : default,
                     Lost = handed.Lost + lost,
                     Doubled = handed.Doubled + doubled,
                 };
@@ -72,11 +73,11 @@ public static class JoinedLedger
         return rows;
     }
 
-    private static LineSum RestOf(in Handover pair) => pair.Handed.HandedOver - EndedOf(pair.Done);
+    private static LineVolume RestOf(in Handover pair) => pair.Handed.HandedOver - EndedOf(pair.Done);
 
     /// <summary>The lines with a final outcome, without the copies that writers made for further endpoints, which have
     /// their own outcomes.</summary>
-    private static LineSum EndedOf(LedgerBalance done) => done.Ended - done.Copies;
+    private static LineVolume EndedOf(LedgerBalance done) => done.Ended - done.Copies;
 
     private static IEnumerable<Handover> Pair(NodeLedgers agents, NodeLedgers writers)
     {

@@ -12,11 +12,11 @@ public enum LedgerKind : byte
 }
 
 /// <param name="Bytes">For lines, the bytes of their text. For samples, their encoded size.</param>
-public readonly record struct LineSum(long Lines, long Bytes)
+public readonly record struct LineVolume(long Lines, long Bytes)
 {
-    public static LineSum operator +(LineSum a, LineSum b) => new(a.Lines + b.Lines, a.Bytes + b.Bytes);
+    public static LineVolume operator +(LineVolume a, LineVolume b) => new(a.Lines + b.Lines, a.Bytes + b.Bytes);
 
-    public static LineSum operator -(LineSum a, LineSum b) => new(a.Lines - b.Lines, a.Bytes - b.Bytes);
+    public static LineVolume operator -(LineVolume a, LineVolume b) => new(a.Lines - b.Lines, a.Bytes - b.Bytes);
 }
 
 /// <summary>The number of lines that were dropped or missed for one reason.</summary>
@@ -42,15 +42,15 @@ public sealed record LedgerBalance
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Destination { get; init; }
 
-    public LineSum Read { get; init; }
+    public LineVolume Read { get; init; }
 
     /// <summary>Additional copies of lines that were read once, for further endpoints or destinations.</summary>
-    public LineSum Copies { get; init; }
+    public LineVolume Copies { get; init; }
 
     /// <summary>Copies for another destination. <see cref="As"/> moves them to <see cref="Read"/> or
     /// <see cref="Copies"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public LineSum Again { get; init; }
+    public LineVolume Again { get; init; }
 
     /// <summary>The dropped lines, sorted by reason.</summary>
     public IReadOnlyList<DroppedLines> Dropped { get; init; } = [];
@@ -62,21 +62,21 @@ public sealed record LedgerBalance
     /// reason.</summary>
     public IReadOnlyList<DroppedLines> Missed { get; init; } = [];
 
-    public LineSum Waiting { get; init; }
+    public LineVolume Waiting { get; init; }
 
     /// <summary>Lines that were handed to the broker, and that its writers have not delivered yet.</summary>
     [JsonPropertyName("handedOver")]
-    public LineSum HandedOver { get; init; }
+    public LineVolume HandedOver { get; init; }
 
-    public LineSum Delivered { get; init; }
+    public LineVolume Delivered { get; init; }
 
     /// <summary>The delivered lines whose rejection Loki could have hidden.</summary>
     public long Unverified { get; init; }
 
     [JsonPropertyName("deadLetters")]
-    public LineSum DeadLetters { get; init; }
+    public LineVolume DeadLetters { get; init; }
 
-    public LineSum Discarded { get; init; }
+    public LineVolume Discarded { get; init; }
 
     /// <summary>Lines that were read but have no outcome. As with <see cref="Doubled"/>, any value but 0 is a
     /// defect.</summary>
@@ -90,8 +90,8 @@ public sealed record LedgerBalance
     public long Difference => Lost + Doubled;
 
     /// <summary>The lines with a final outcome: delivered, dead-lettered, discarded, dropped or missed.</summary>
-    internal LineSum Ended => Delivered + DeadLetters + Discarded
-        + new LineSum(Dropped.Concat(Missed).Sum(one => one.Lines), Bytes: 0);
+    internal LineVolume Ended => Delivered + DeadLetters + Discarded
+        + new LineVolume(Dropped.Concat(Missed).Sum(one => one.Lines), Bytes: 0);
 
     /// <summary>Adds two balances. The key, hour, node and destination are kept only if they are the same in
     /// both.</summary>
@@ -132,7 +132,7 @@ public sealed record LedgerBalance
 
     internal static LedgerBalance Of(in LedgerNote note)
     {
-        var sum = new LineSum(note.Lines, note.Bytes);
+        var sum = new LineVolume(note.Lines, note.Bytes);
         var none = new LedgerBalance { Kind = KindOf(note.Destination), Destination = note.Destination };
         return note.Outcome switch
         {

@@ -139,7 +139,7 @@ internal static class EndpointFaults
         Meaning = "A request to an `http://` endpoint gets a 403 through a proxy. Either of them may have sent it.",
         Cause = "the proxy[[ {proxy}]], or the endpoint behind it, returns {answer}",
         Remedy = "check in the proxy's log that it allows the endpoint's host and port; if it does, check the "
-            + "endpoint's user, password or token; a proxy gets proxy_connect_header only for an https:// endpoint",
+            + "endpoint's user, password or token; a proxy gets CONNECT headers only for an https:// endpoint",
         Runbook = RefusesNode,
     };
 

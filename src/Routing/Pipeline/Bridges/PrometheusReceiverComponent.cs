@@ -25,7 +25,7 @@ public sealed class PrometheusReceiverComponent(IComponentHost host)
         return ValueTask.CompletedTask;
     }
 
-    private void ReportDrops(SampleMetrics scrape, SampleBatch batch)
+    private void ReportDrops(ScrapeConverter scrape, SampleBatch batch)
     {
         foreach (var (drop, (samples, metric)) in scrape.Drops)
         {
@@ -46,7 +46,7 @@ public sealed class PrometheusReceiverComponent(IComponentHost host)
     {
         private readonly TelemetryFanOut _next = new(() => owner._output);
         private readonly SampleFamilies _families = new();
-        private SampleMetrics? _scrape;
+        private ScrapeConverter? _scrape;
         private ILossCounter? _losses;
 
         public async ValueTask SendAsync(SampleBatch batch, CancellationToken cancel)
@@ -54,7 +54,7 @@ public sealed class PrometheusReceiverComponent(IComponentHost host)
             if (batch.Position.BatchesBefore == 0)
             {
                 EndScrape();
-                _scrape = new SampleMetrics(_families, batch.Origin, owner.Labels);
+                _scrape = new ScrapeConverter(_families, batch.Origin, owner.Labels);
                 _losses = batch.Losses;
             }
             else if (_scrape is null)
@@ -78,7 +78,7 @@ public sealed class PrometheusReceiverComponent(IComponentHost host)
             _next.Dispose();
         }
 
-        private async ValueTask SendScrapeAsync(SampleMetrics scrape, SampleBatch last, CancellationToken cancel)
+        private async ValueTask SendScrapeAsync(ScrapeConverter scrape, SampleBatch last, CancellationToken cancel)
         {
             try
             {

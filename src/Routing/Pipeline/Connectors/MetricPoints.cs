@@ -4,7 +4,7 @@ using Weir.Protocol.Protobuf;
 namespace Weir.Routing.Pipeline.Connectors;
 
 /// <summary>The kinds of metrics, numbered as the field of an OTLP metric that holds their points.</summary>
-internal enum PointKind
+internal enum PointField
 {
     Sum = 7,
     Histogram = 9,
@@ -13,13 +13,13 @@ internal enum PointKind
 
 /// <summary>Collects the encoded data points of one metric until they are moved into a request.</summary>
 /// <param name="isDelta">Whether the points have delta temporality instead of cumulative.</param>
-internal sealed class MetricPoints(string name, string unit, PointKind kind, bool isDelta)
+internal sealed class MetricPoints(string name, string unit, PointField kind, bool isDelta)
 {
     private readonly FieldBuffer _points = new();
     private readonly FieldBuffer _point = new();
     private readonly FieldBuffer _exemplar = new();
-    private readonly int _attributesField = kind switch { PointKind.Sum => 7, PointKind.Histogram => 9, _ => 1 };
-    private readonly int _exemplarsField = kind switch { PointKind.Sum => 5, PointKind.Histogram => 8, _ => 11 };
+    private readonly int _attributesField = kind switch { PointField.Sum => 7, PointField.Histogram => 9, _ => 1 };
+    private readonly int _exemplarsField = kind switch { PointField.Sum => 5, PointField.Histogram => 8, _ => 11 };
 
     /// <summary>Size of the points so far.</summary>
     public int Bytes => _points.Written.Length;
@@ -54,7 +54,7 @@ internal sealed class MetricPoints(string name, string unit, PointKind kind, boo
     {
         if (Bytes == 0) return;
         _points.Number(2, isDelta ? 1UL : 2);
-        if (kind == PointKind.Sum) _points.Number(3, 1); // is_monotonic
+        if (kind == PointField.Sum) _points.Number(3, 1); // is_monotonic
         var metric = scope.Add(2);
         metric.SetText(1, name);
         if (unit.Length > 0) metric.SetText(3, unit);

@@ -33,7 +33,7 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
     private readonly Dictionary<UInt128, EdgeSeries> _series = [];
     private readonly PointAttributes _attributes = new();
     private readonly Output _output =
-        new(options.ExponentialSizeMax > 0 ? PointKind.ExponentialHistogram : PointKind.Histogram);
+        new(options.ExponentialSizeMax > 0 ? PointField.ExponentialHistogram : PointField.Histogram);
 
     private SpanSeries? _unpaired;
     private SpanSeries? _dropped;
@@ -222,24 +222,26 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
     /// <summary>The buffers in which the points of each metric are collected for export.</summary>
     private sealed class Output
     {
-        public Output(PointKind latency)
+        public Output(PointField latency)
         {
             Server = new($"{Prefix}request_server", "s", latency, isDelta: false);
             Client = new($"{Prefix}request_client", "s", latency, isDelta: false);
             All = new(Prefix.TrimEnd('_'), Requests, Failures, Server, Client, Unpaired, Dropped);
         }
 
-        public MetricPoints Requests { get; } = new($"{Prefix}request_total", "", PointKind.Sum, isDelta: false);
+        public MetricPoints Requests { get; } = new($"{Prefix}request_total", "", PointField.Sum, isDelta: false);
 
-        public MetricPoints Failures { get; } = new($"{Prefix}request_failed_total", "", PointKind.Sum, isDelta: false);
+        public MetricPoints Failures { get; } =
+            new($"{Prefix}request_failed_total", "", PointField.Sum, isDelta: false);
 
         public MetricPoints Server { get; }
 
         public MetricPoints Client { get; }
 
-        public MetricPoints Unpaired { get; } = new($"{Prefix}unpaired_spans_total", "", PointKind.Sum, isDelta: false);
+        public MetricPoints Unpaired { get; } =
+            new($"{Prefix}unpaired_spans_total", "", PointField.Sum, isDelta: false);
 
-        public MetricPoints Dropped { get; } = new($"{Prefix}dropped_spans_total", "", PointKind.Sum, isDelta: false);
+        public MetricPoints Dropped { get; } = new($"{Prefix}dropped_spans_total", "", PointField.Sum, isDelta: false);
 
         public MetricRequests All { get; }
     }

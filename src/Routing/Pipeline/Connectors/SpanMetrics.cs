@@ -46,12 +46,12 @@ internal sealed class SpanMetrics : ITraceMetrics
         _unit = isInSeconds ? UnixNanoseconds.PerSecond : UnixNanoseconds.PerMillisecond;
         _bounds = HistogramValue.BoundsOf(
             options.Histogram.Explicit?.Buckets ?? [], TimeSpan.FromMilliseconds(isInSeconds ? 1000 : 1));
-        var histogram = options.Histogram.Exponential is null ? PointKind.Histogram : PointKind.ExponentialHistogram;
+        var histogram = options.Histogram.Exponential is null ? PointField.Histogram : PointField.ExponentialHistogram;
         _points =
         [
-            new(NameOf("calls"), "", PointKind.Sum, _isDelta),
+            new(NameOf("calls"), "", PointField.Sum, _isDelta),
             new(NameOf("duration"), isInSeconds ? "s" : "ms", histogram, _isDelta),
-            new(NameOf("events"), "", PointKind.Sum, _isDelta),
+            new(NameOf("events"), "", PointField.Sum, _isDelta),
         ];
         _emptyHistogram = CreateValue(Durations);
         _requests = new MetricRequests("spanmetricsconnector", _points);

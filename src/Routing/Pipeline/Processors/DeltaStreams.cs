@@ -69,8 +69,8 @@ internal sealed class DeltaStreams(long bytesMax)
     private bool Convert(OtlpMessage metric, UInt128 scopeKey)
     {
         var field = OttlField.PointsFieldOf(metric);
-        var kind = (PointKind)field;
-        if (kind is not (PointKind.Sum or PointKind.Histogram or PointKind.ExponentialHistogram)) return true;
+        var kind = (PointField)field;
+        if (kind is not (PointField.Sum or PointField.Histogram or PointField.ExponentialHistogram)) return true;
         var data = metric.GetOrAdd(field);
         if (data.Number(TemporalityField) != Delta) return true;
 
@@ -85,7 +85,7 @@ internal sealed class DeltaStreams(long bytesMax)
     }
 
     /// <returns>False if the point is dropped.</returns>
-    private bool Add(OtlpMessage metric, PointKind kind, OtlpMessage point, UInt128 key)
+    private bool Add(OtlpMessage metric, PointField kind, OtlpMessage point, UInt128 key)
     {
         if (PointTotals.HasNoValue(kind, point)) return true;
         var isKnown = _streams.TryGetValue(key, out var stream);

@@ -21,8 +21,8 @@ internal static class PointTotals
     private const int BucketsMax = 160;
 
     /// <summary>Whether the point has the flag "no recorded value", and so only marks a gap.</summary>
-    public static bool HasNoValue(PointKind kind, OtlpMessage point) =>
-        (point.Number(kind == PointKind.Sum ? 8 : 10) & 1) != 0;
+    public static bool HasNoValue(PointField kind, OtlpMessage point) =>
+        (point.Number(kind == PointField.Sum ? 8 : 10) & 1) != 0;
 
     /// <summary>Whether the point is newer than the total. False for a retry of a point that the total includes, and
     /// for a point of an earlier process.</summary>
@@ -31,14 +31,14 @@ internal static class PointTotals
 
     /// <summary>Adds the total to a delta point, which becomes the new total. If the bucket bounds have changed, the
     /// total starts again.</summary>
-    public static void Add(PointKind kind, OtlpMessage point, OtlpMessage total)
+    public static void Add(PointField kind, OtlpMessage point, OtlpMessage total)
     {
         switch (kind)
         {
-            case PointKind.Sum:
+            case PointField.Sum:
                 AddNumbers(point, total);
                 break;
-            case PointKind.Histogram:
+            case PointField.Histogram:
                 if (!TryAddExplicit(point, total)) return;
                 AddStatistics(point, total, minField: 11, maxField: 12);
                 break;
@@ -52,11 +52,11 @@ internal static class PointTotals
     }
 
     /// <returns>The point without its attributes and exemplars.</returns>
-    public static byte[] CopyValue(PointKind kind, ReadOnlyMemory<byte> point)
+    public static byte[] CopyValue(PointField kind, ReadOnlyMemory<byte> point)
     {
         var value = new OtlpMessage(point);
         value.Clear(OttlField.PointAttributesField((int)kind));
-        value.Clear(kind switch { PointKind.Sum => 5, PointKind.Histogram => 8, _ => 11 });
+        value.Clear(kind switch { PointField.Sum => 5, PointField.Histogram => 8, _ => 11 });
         var bytes = new byte[value.Settle(out _)];
         value.Write(bytes);
         return bytes;

@@ -7,7 +7,7 @@ namespace Weir.Routing.Pipeline.Stages;
 /// <summary><c>stage.tenant</c> sets the tenant of the entry. Exactly one of <c>label</c>, <c>source</c> and
 /// <c>value</c> is required.</summary>
 [BlockName("stage.tenant")]
-public sealed record TenantOptions : IStageOptions, IValidated
+public sealed record TenantStageOptions : IStageOptions, IValidated
 {
     /// <summary>The label that carries a tenant through the pipeline; it never leaves the node.</summary>
     public const string TenantLabel = "__tenant_id__";

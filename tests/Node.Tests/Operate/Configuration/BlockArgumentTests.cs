@@ -154,7 +154,7 @@ public sealed class BlockArgumentTests : IAsyncLifetime
                 CollectorMessages.Write(new CollectorAnswer("loki.echo \"served\" { }", "h", IsUnchanged: false)));
         });
         _graph.Makers["remotecfg"] =
-            host => new RemotecfgSetting(host, new NodeFacts("own", _graph.Folder, _ => Task.FromResult("")));
+            host => new RemotecfgSetting(host, new CollectorFacts("own", _graph.Folder, _ => Task.FromResult("")));
 
         await _graph.LoadAsync($$"""
             remotecfg {

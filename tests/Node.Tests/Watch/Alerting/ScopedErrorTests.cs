@@ -89,8 +89,8 @@ public sealed class ScopedErrorTests
     public void Preview_namespaces_displace_neither_a_service_nor_a_lasting_scope(int previews, int kindsEach)
     {
         var memory = new KindMemory();
-        var all = new ServiceKey("rule", "", "cart", 1);
-        ServiceKey[] kept = [all, all with { Scope = "production" }];
+        var all = new KnownErrorsKey("rule", "", "cart", 1);
+        KnownErrorsKey[] kept = [all, all with { Scope = "production" }];
         foreach (var key in kept) memory.AddKind(memory.AddService(key, 0, AlertLimits.LearningMs), 7, new(1, 1));
 
         for (var i = 0; i < previews; i++)

@@ -31,11 +31,11 @@ public sealed class ClusterOverviewTests
         var source = new LedgerBalance
         {
             Key = "loki.source.file.app",
-            Read = new LineSum(read, 0),
-            Waiting = new LineSum(waiting, 0),
+            Read = new LineVolume(read, 0),
+            Waiting = new LineVolume(waiting, 0),
             Dropped = dropped > 0 ? [new DroppedLines("drop_stage", dropped)] : [],
-            Discarded = new LineSum(discarded, 0),
-            Delivered = new LineSum(read - waiting - dropped - discarded, 0),
+            Discarded = new LineVolume(discarded, 0),
+            Delivered = new LineVolume(read - waiting - dropped - discarded, 0),
         };
         var samples = new LedgerBalance { Key = "prometheus.scrape.a", Read = new(1, 0), Delivered = new(1, 0) };
 
@@ -83,7 +83,7 @@ public sealed class ClusterOverviewTests
         node.Faults.Add(CreateFault("loki.source.file.app", FaultLevel.Error));
         var lossy = new LedgerBalance
         {
-            Key = "loki.source.file.b", Node = "a-id", Read = new LineSum(7, 0), Lost = 7,
+            Key = "loki.source.file.b", Node = "a-id", Read = new LineVolume(7, 0), Lost = 7,
         };
 
         var overview = ClusterOverview.Of(

@@ -48,9 +48,9 @@ public sealed class EndpointCheckTests
         Assert.Equal(CheckVerdict.Unknown, Judge(first, await TestAsync("b", "holds", new NodeState())).Verdict);
     }
 
-    private static CheckReport Judge(params List<CheckedNode> nodes) => new FailureTolerance(nodes).CreateReport(null);
+    private static CheckReport Judge(params List<TestedNode> nodes) => new FailureTolerance(nodes).CreateReport(null);
 
-    private static async Task<CheckedNode> TestAsync(string name, string ads, NodeState fleet)
+    private static async Task<TestedNode> TestAsync(string name, string ads, NodeState fleet)
     {
         using var client = new ScriptedPushClient((push, _) =>
             new(ScriptedPushClient.Status(ads == "denied" && push.Tenant == "ads" ? 401 : 422)))
@@ -68,6 +68,6 @@ public sealed class EndpointCheckTests
         var writer = new PushingContext(new Supervisor("writer", "writer", events, time), events, time);
         var paths = await new EndpointCheck([fleet], writer)
             .RunAsync([(DeliveryFixture.Id, DeliveryFixture.Endpoint(client) with { Tenants = tenants })], default);
-        return new CheckedNode(name, name) { Writer = new KnownWriter { Address = name }, Paths = paths };
+        return new TestedNode(name, name) { Writer = new KnownWriter { Address = name }, Paths = paths };
     }
 }

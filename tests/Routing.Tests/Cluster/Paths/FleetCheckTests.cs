@@ -37,7 +37,7 @@ public sealed class FleetCheckTests
     [InlineData(false)]
     public void A_closed_actor_port_keeps_the_verdict_and_a_note_names_both_writers(bool isClosed)
     {
-        List<CheckedNode> nodes =
+        List<TestedNode> nodes =
             [Writer("w1", "w2 loki"), Writer("w2", "w1 w3 loki"), Writer("w3", "w2 loki"), Host("w1 w2 w3", 0)];
         nodes[2].Writer!.ActorAddress = "10.0.0.3:12348";
         var actorPort = new PathResult
@@ -205,7 +205,7 @@ public sealed class FleetCheckTests
             Assert.Equal(working, addresses.Choose());
         });
 
-    private FleetCheck StartCheck(List<CheckedNode> nodes, Func<CheckedNode, Task<List<PathResult>>> test)
+    private FleetCheck StartCheck(List<TestedNode> nodes, Func<TestedNode, Task<List<PathResult>>> test)
     {
         var tests = nodes.ToDictionary(node => node.Id, node => new PathTests(_ => test(node), _world.Time, default));
         var check = new FleetCheck(
@@ -216,18 +216,18 @@ public sealed class FleetCheckTests
     }
 
     /// <param name="blocked">How many of the hosts cannot reach the second writer.</param>
-    private static List<CheckedNode> CreateFleet(int hosts, int blocked) =>
+    private static List<TestedNode> CreateFleet(int hosts, int blocked) =>
     [
         Writer("a", "b loki"), Writer("b", "a loki"),
         .. Enumerable.Range(0, hosts).Select(number => Host(number < hosts - blocked ? "a b" : "a !b", number)),
     ];
 
-    private static CheckReport Judge(List<CheckedNode> nodes) => new FailureTolerance(nodes).CreateReport(null);
+    private static CheckReport Judge(List<TestedNode> nodes) => new FailureTolerance(nodes).CreateReport(null);
 
-    private static CheckedNode Writer(string name, string paths) =>
+    private static TestedNode Writer(string name, string paths) =>
         new(name, name) { Writer = new KnownWriter { Address = name }, Paths = Parse(paths) };
 
-    private static CheckedNode Host(string paths, int number) =>
+    private static TestedNode Host(string paths, int number) =>
         new($"h{number}", $"h{number}") { Paths = Parse(paths) };
 
     /// <param name="paths">Addresses. <c>!a</c> fails, <c>lb=a</c> leads to a, and <c>?</c> is no report.</param>

@@ -35,7 +35,7 @@ public sealed class BridgeFuzzTests
 
             using var samples = new SampleBatch();
             new PointSamples(new LabelSets(), options, samples, now: 1).Convert(new OtlpMessage(request));
-            var back = new SampleMetrics(new SampleFamilies(), origin, new LabelSets());
+            var back = new ScrapeConverter(new SampleFamilies(), origin, new LabelSets());
             back.Add(samples);
             foreach (var message in back.CreateRequests())
             {

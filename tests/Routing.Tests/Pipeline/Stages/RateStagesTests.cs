@@ -105,7 +105,7 @@ public sealed class RateStagesTests
         string from, string name, string before, string after)
     {
         var rig = new StageRig(
-            new Extract("src", "extracted"), new Extract("empty", ""), new Extract("nil", null), new TenantOptions
+            new Extract("src", "extracted"), new Extract("empty", ""), new Extract("nil", null), new TenantStageOptions
             {
                 Value = from == "value" ? name : "", Label = from == "label" ? name : "",
                 Source = from == "source" ? name : "",
@@ -123,7 +123,7 @@ public sealed class RateStagesTests
     {
         var found = new OptionProblems();
 
-        new TenantOptions { Label = label, Source = source, Value = value }.Validate(found);
+        new TenantStageOptions { Label = label, Source = source, Value = value }.Validate(found);
 
         Assert.Equal(problems, found.Items.Count);
     }
@@ -132,7 +132,7 @@ public sealed class RateStagesTests
     public void Warm_stages_allocate_nothing()
     {
         var rig = new StageRig(
-            new DecolorizeOptions(), new TenantOptions { Label = "app" }, new SamplingOptions { Rate = 1 },
+            new DecolorizeOptions(), new TenantStageOptions { Label = "app" }, new SamplingOptions { Rate = 1 },
             new LimitOptions { Rate = 1e9, Burst = 1_000_000, Drops = true, ByLabel = "app" });
         using var batch = rig.Batch([.. Enumerable.Repeat(("\u001b[31mred", "app=x"), 20)]);
 

@@ -29,7 +29,7 @@ internal sealed class Kubeconfig
         try
         {
             var text = File.ReadAllText(path);
-            var root = RecordReader.ParseYaml(text, out var problem);
+            var root = YamlOptionsReader.ParseYaml(text, out var problem);
             if (root is null) throw new ComponentException($"{path}: {problem}");
             return new Kubeconfig(path, text).ServerOf(root, http);
         }

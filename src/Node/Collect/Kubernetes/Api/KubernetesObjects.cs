@@ -52,7 +52,7 @@ internal sealed record OwnerReference(string? Kind, string? Name, string? Uid, b
 internal sealed record Namespace : KubernetesObject;
 
 /// <summary>An owner of pods: a Deployment, ReplicaSet, StatefulSet, DaemonSet or Job.</summary>
-internal sealed record Workload : KubernetesObject;
+internal sealed record PodOwner : KubernetesObject;
 
 internal sealed record ClusterNode : KubernetesObject
 {

@@ -32,8 +32,8 @@ internal sealed class MetadataWatch
             MetadataOwner.Node => Open<ClusterNode>(kind, "api/v1/nodes",
                 options.Filter.Node.Length > 0
                     ? "&fieldSelector=" + Uri.EscapeDataString($"metadata.name={options.Filter.Node}") : ""),
-            MetadataOwner.Job => Open<Workload>(kind, PathOf("apis/batch/v1", "jobs")),
-            _ => Open<Workload>(kind, PathOf("apis/apps/v1", $"{kind.ToString().ToLowerInvariant()}s")),
+            MetadataOwner.Job => Open<PodOwner>(kind, PathOf("apis/batch/v1", "jobs")),
+            _ => Open<PodOwner>(kind, PathOf("apis/apps/v1", $"{kind.ToString().ToLowerInvariant()}s")),
         })];
 
         (MetadataOwner, IObjectWatch, Func<IEnumerable<KubernetesObject>>) Open<T>(

@@ -23,7 +23,7 @@ internal sealed class PodMetrics(NodeEvents events, string component)
     public Metric Containers { get; } = events.Metrics.Gauge("weir_source_kubernetes_containers",
         "Containers whose logs are being tailed or waited for.", Id).With(component);
 
-    public void Add(in LineCounts counts)
+    public void Add(in LineOutcomes counts)
     {
         _lines.Add((long)counts.Entries);
         _known.Add((long)counts.Skipped);

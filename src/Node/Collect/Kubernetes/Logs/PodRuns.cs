@@ -43,7 +43,7 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
     /// reads the rest of the previous run's log.</summary>
     /// <param name="status">The container's status just before the read, or null if it is unknown.</param>
     /// <exception cref="IOException">A log cannot be read now.</exception>
-    public async Task<ReadOutcome> ReadAsync(ContainerStatus? status, CancellationToken cancel)
+    public async Task<LogReadOutcome> ReadAsync(ContainerStatus? status, CancellationToken cancel)
     {
         var run = _lines.Place.Run;
         if (status is not null && run is null) await BeginAsync(status, cancel);
@@ -137,7 +137,7 @@ internal sealed class PodRuns(PodContext context, ContainerProgress progress, Lo
             if (hasPosition) Report(gap);
             return true;
         }, cancel);
-        if (ending is ReadOutcome.Gone or ReadOutcome.Failed) return false;
+        if (ending is LogReadOutcome.Gone or LogReadOutcome.Failed) return false;
         await output.EndAsync(LogEnd.RunEnded, cancel);
         return true;
     }, cancel);

@@ -63,7 +63,7 @@ internal sealed record PodContext(
     }
 
     /// <inheritdoc/>
-    internal override void Count(in LineCounts counts)
+    internal override void Count(in LineOutcomes counts)
     {
         Metrics.Add(counts);
         if (counts.Entries + counts.Empty > 0) Silence.NoteLines();
@@ -213,17 +213,17 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             try
             {
                 var ending = await ReadAsync(output, runs, cancel);
-                if (ending == ReadOutcome.More) failures = 0;
+                if (ending == LogReadOutcome.More) failures = 0;
                 if (_silence.TakeEnd()) continue;
-                if (ending != ReadOutcome.More)
+                if (ending != LogReadOutcome.More)
                 {
                     if (fate == Fate.Open && (fate = await FindFateAsync(cancel)) == Fate.Over)
                         continue; // read once more, in case the container wrote a last line
                     if (fate != Fate.Open) break;
                 }
 
-                if (ending == ReadOutcome.Gone) NoteNoLog();
-                if (ending == ReadOutcome.Failed) await NoteErrorAsync(runs.Error, cancel);
+                if (ending == LogReadOutcome.Gone) NoteNoLog();
+                if (ending == LogReadOutcome.Failed) await NoteErrorAsync(runs.Error, cancel);
                 else _progress.State = "waiting";
             }
             catch (IOException fault)
@@ -239,7 +239,7 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
         return fate;
     }
 
-    private async Task<ReadOutcome> ReadAsync(LogOutput output, PodRuns runs, CancellationToken cancel)
+    private async Task<LogReadOutcome> ReadAsync(LogOutput output, PodRuns runs, CancellationToken cancel)
     {
         try
         {
@@ -250,10 +250,10 @@ internal sealed class PodTail(PodContext context, PodTarget target, Action chang
             var status = await FindStatusAsync(cancel);
             // The pod counts as replaced only if its UID matched earlier, because a hand-written target may have a
             // wrong UID.
-            if (_isReplaced && runs.HasSeenPod) return ReadOutcome.Gone;
+            if (_isReplaced && runs.HasSeenPod) return LogReadOutcome.Gone;
             _readId = status?.ContainerId;
             var ending = await runs.ReadAsync(_isReplaced ? null : status, cancel);
-            return isFlushed ? ReadOutcome.More : ending;
+            return isFlushed ? LogReadOutcome.More : ending;
         }
         catch (IOException fault)
         {

@@ -288,7 +288,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         if (line is null)
         {
             if (!_marks.IsPartial) return false;
-            line = new PartialLine(streamKey, lineKey, _index - 1, timestamp, labels.Resolve());
+            line = new JournalLineParts(streamKey, lineKey, _index - 1, timestamp, labels.Resolve());
             _partials.Add(line);
         }
 
@@ -299,7 +299,7 @@ internal sealed class JournalLines(IJournal journal, string matches) : IDisposab
         return true;
     }
 
-    private void AddJoined(LogBatch batch, PartialLine line)
+    private void AddJoined(LogBatch batch, JournalLineParts line)
     {
         _partials.Remove(line);
         using var json = line.Json;

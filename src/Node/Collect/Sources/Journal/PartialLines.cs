@@ -7,7 +7,7 @@ namespace Weir.Node.Collect.Sources.Journal;
 /// <param name="Resume">The entry index from which a restart reads all parts again.</param>
 /// <param name="Timestamp">The timestamp of the first part. The labels come from that part too.</param>
 /// <param name="Labels">Null if a rule drops the line.</param>
-internal sealed record PartialLine(string StreamKey, string LineKey, long Resume, long Timestamp, LabelSet? Labels)
+internal sealed record JournalLineParts(string StreamKey, string LineKey, long Resume, long Timestamp, LabelSet? Labels)
 {
     public ArrayBufferWriter<byte> Message { get; } = new();
 
@@ -30,7 +30,7 @@ internal sealed class PartialLines
     /// <see cref="JournalLines.FieldBytesMax"/>.</summary>
     public const int LinesMax = 64;
 
-    private readonly List<PartialLine> _lines = []; // in the order of their first parts
+    private readonly List<JournalLineParts> _lines = []; // in the order of their first parts
 
     public bool IsEmpty => _lines.Count == 0;
 
@@ -38,17 +38,17 @@ internal sealed class PartialLines
     /// position must not pass it.</summary>
     public long Resume => IsEmpty ? long.MaxValue : _lines[0].Resume;
 
-    public void Add(PartialLine line) => _lines.Add(line);
+    public void Add(JournalLineParts line) => _lines.Add(line);
 
-    public PartialLine? Find(string streamKey) => _lines.Find(line => line.StreamKey == streamKey);
+    public JournalLineParts? Find(string streamKey) => _lines.Find(line => line.StreamKey == streamKey);
 
-    public void Remove(PartialLine line) => _lines.Remove(line);
+    public void Remove(JournalLineParts line) => _lines.Remove(line);
 
     /// <summary>Finds an unfinished line that has to be sent as it is: the oldest if there are more than
     /// <see cref="LinesMax"/>, or else one that has waited longer than <see cref="WaitMax"/> for its next
     /// part.</summary>
     /// <param name="now">The journal's time, in microseconds.</param>
-    public PartialLine? FindOverdue(long now)
+    public JournalLineParts? FindOverdue(long now)
     {
         if (_lines.Count > LinesMax) return _lines[0];
         foreach (var line in _lines)

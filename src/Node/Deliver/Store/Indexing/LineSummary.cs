@@ -25,7 +25,7 @@ internal sealed class LineSummary(LabelSets labelSets)
 {
     private const long Minute = 60 * UnixNanoseconds.PerSecond;
 
-    private readonly PushEntries _entries = new(labelSets);
+    private readonly MultilineEntries _entries = new(labelSets);
     private readonly StreamCache<LabelSet> _streams = new(labelSets, labels => labels);
 
     /// <param name="oldest">The oldest timestamp in the block. <paramref name="newest"/> is the newest.</param>

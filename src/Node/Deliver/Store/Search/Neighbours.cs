@@ -32,7 +32,7 @@ internal sealed class Neighbours
 
     public bool Overlaps(long oldest, long newest) => Sources.Any(source => source.Windows.Overlaps(oldest, newest));
 
-    /// <param name="lines">The lines of one push, in the order of <see cref="PushEntries"/>.</param>
+    /// <param name="lines">The lines of one push, in the order of <see cref="MultilineEntries"/>.</param>
     /// <param name="create">Makes the result for a line.</param>
     public void Read(
         ReadOnlySpan<byte> request, ReadOnlySpan<PushLine> lines, string tenant,

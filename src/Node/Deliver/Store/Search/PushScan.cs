@@ -19,7 +19,7 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
     private const int FieldsMax = 200;
 
     private readonly FilterMatcher _matcher = new(query.Filter) { IgnoresLevel = true };
-    private readonly PushEntries _entries = new(labelSets);
+    private readonly MultilineEntries _entries = new(labelSets);
     private readonly bool _usesEntryLevels = query.UsesEntryLevels;
     private readonly Dictionary<string, LabelSet?> _known = new(StringComparer.Ordinal);
 

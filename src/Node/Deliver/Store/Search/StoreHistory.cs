@@ -5,12 +5,12 @@ namespace Weir.Node.Deliver.Store.Search;
 /// <param name="Tenant">The tenant; "" for none.</param>
 /// <param name="From">The time of the service's oldest line in the reserve, in ns since the epoch.</param>
 /// <param name="IsPartial">Some of the service's streams may have no lines in the reserve.</param>
-internal sealed record ServiceHistory(string Tenant, string Service, long From, bool IsPartial);
+internal sealed record ServiceReach(string Tenant, string Service, long From, bool IsPartial);
 
 /// <summary>How far back a full store reaches for the streams of a search.</summary>
 /// <param name="From">How far back the store reaches for services that are not listed, in ns since the epoch.</param>
 /// <param name="Services">The services that reach further back, ordered by name.</param>
-internal sealed record StoreHistory(long From, IReadOnlyList<ServiceHistory> Services)
+internal sealed record StoreHistory(long From, IReadOnlyList<ServiceReach> Services)
 {
     public const int ServicesMax = 200;
 

@@ -40,12 +40,12 @@ internal sealed class CheckRoutes : IAdminRoutes
         await _check.RunAsync(cancel);
     }
 
-    private List<CheckedNode> ListNodes() =>
+    private List<TestedNode> ListNodes() =>
     [
         .. _known.All.Where(writer => !writer.IsForgotten).UnionBy([_known.Self], writer => writer.Id)
             .OrderBy(writer => writer.Name, StringComparer.Ordinal).Select(writer =>
-                new CheckedNode(writer.Id, writer.Name) { Writer = writer, IsLinked = _known.IsRunning(writer.Id) }),
+                new TestedNode(writer.Id, writer.Name) { Writer = writer, IsLinked = _known.IsRunning(writer.Id) }),
         .. Roster.Read(_cluster!.Members).Nodes.Where(node => !node.IsWriter && node.Absence?.IsUnexpected != false)
-            .Select(host => new CheckedNode(host.Id, host.State.Name) { IsLinked = host.IsLive }),
+            .Select(host => new TestedNode(host.Id, host.State.Name) { IsLinked = host.IsLive }),
     ];
 }

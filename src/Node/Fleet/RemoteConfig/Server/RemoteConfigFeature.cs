@@ -6,7 +6,7 @@ using Weir.Node.OperatingSystem.Http.Server;
 namespace Weir.Node.Fleet.RemoteConfig.Server;
 
 /// <summary>Registers <c>remotecfg</c>, and the commands that serve, monitor and sign remote configurations.</summary>
-internal sealed class RemoteConfigFeature(NodeFacts facts) : Feature
+internal sealed class RemoteConfigFeature(CollectorFacts facts) : Feature
 {
     public override IEnumerable<Command> CreateCommands() =>
         [ServeConfigCommand.Create(), RolloutCommand.Create(), SignConfigCommand.Create()];

@@ -18,7 +18,7 @@ internal static class CipherSuites
     public static CipherSuitesPolicy? CreatePolicy(Value? argument)
     {
         var named = NamesIn(argument).Select(Find).OfType<TlsCipherSuite>().ToList();
-        return named.Count == 0 || !System.OperatingSystem.IsLinux() ? null : new CipherSuitesPolicy(named.Union(OfTls13));
+        return named.Count == 0 ? null : new CipherSuitesPolicy(named.Union(OfTls13));
     }
 
     /// <summary>Returns the configured names that are not known cipher suites.</summary>

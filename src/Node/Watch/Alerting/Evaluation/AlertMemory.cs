@@ -6,10 +6,10 @@ using Weir.Routing.Delivery.Counting;
 namespace Weir.Node.Watch.Alerting.Evaluation;
 
 /// <summary>How soon a change has to be saved.</summary>
-internal enum Urgency : byte { None, Soon, Now }
+internal enum SaveUrgency : byte { None, Soon, Now }
 
 /// <summary>The alerts, silences and counts that survive a restart. <c>AlertState</c> owns it, and shares it with its
-/// <see cref="Evaluator"/>.</summary>
+/// <see cref="AlertEvaluator"/>.</summary>
 internal sealed class AlertMemory
 {
     /// <param name="snapshot">The memory takes ownership of the snapshot, and modifies it.</param>
@@ -31,7 +31,7 @@ internal sealed class AlertMemory
     /// evaluator.</summary>
     public KindMemory Kinds { get; init; } = new();
 
-    public Urgency Changes { get; set; }
+    public SaveUrgency Changes { get; set; }
 
     /// <summary>When an evaluator last saved the snapshot.</summary>
     public long SavedAt => Snapshot.SavedAt - Snapshot.SavedAheadMs;
@@ -71,7 +71,7 @@ internal sealed class AlertMemory
     public bool IsSilenced(AlertRecord alert, long now) =>
         Snapshot.Silences.Values.Any(silence => Mutes(silence, alert, now));
 
-    public void NoteChange(Urgency urgency = Urgency.Soon)
+    public void NoteChange(SaveUrgency urgency = SaveUrgency.Soon)
     {
         if (urgency > Changes) Changes = urgency;
     }

@@ -57,7 +57,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         {
             alert.FiredAt = now;
             alert.IsRecurrence |= FindEnded(alert.Key).Any();
-            memory.NoteChange(Urgency.Now);
+            memory.NoteChange(SaveUrgency.Now);
         }
 
         foreach (var alert in before.Values) Clear(policy, alert);
@@ -246,7 +246,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
     private void End(AlertRecord alert)
     {
         memory.Snapshot.Active.Remove(alert.Key);
-        memory.NoteChange(alert.FiredAt > 0 ? Urgency.Now : Urgency.Soon);
+        memory.NoteChange(alert.FiredAt > 0 ? SaveUrgency.Now : SaveUrgency.Soon);
         if (alert.FiredAt == 0) return;
         var wanting = ListWanting(alert);
         // Queue the resolution for the receivers that know this alert or one that it superseded, and for those that
@@ -285,7 +285,7 @@ internal sealed class AlertTracker(AlertMemory memory, IReadOnlyList<AlertReceiv
         alert.IsSuperseded = true;
         alert.ResolvedAt = now;
         memory.Snapshot.Resolved.Add(alert);
-        memory.NoteChange(Urgency.Now);
+        memory.NoteChange(SaveUrgency.Now);
         return successor;
     }
 

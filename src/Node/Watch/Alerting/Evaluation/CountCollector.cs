@@ -96,7 +96,7 @@ internal sealed class CountCollector(AlertMemory memory, NodeRoster nodes, LateC
             AddBuckets(new Arrival(node, sender.State.Name, skewMs, isLate, round.Now), counter, partition, series);
             if (!isLate) continue;
             late.Note(partition, since, sender.State.Name);
-            memory.NoteChange(Urgency.Now);
+            memory.NoteChange(SaveUrgency.Now);
         }
 
         foreach (var id in report.Overflowed.Concat(memory.Counts.TakeOverflowed()))

@@ -110,7 +110,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
                 budget.Withheld = 0;
                 budget.FormerServices.Clear();
                 budget.SummaryAt = Now;
-                memory.NoteChange(Urgency.Now);
+                memory.NoteChange(SaveUrgency.Now);
             }
 
             if (budget is { Withheld: 0, SummaryAt: 0, SentAt.Count: 0, TraceSentAt.Count: 0 })
@@ -265,7 +265,7 @@ internal sealed class ErrorEvents(AlertMemory memory, EvaluationRound round)
         alert.Owed.Add(round.Settings.Receivers.Where(receiver => receiver.Accepts(alert))
             .Select(receiver => receiver.Name).Union(ListInvalidReceivers()));
         memory.Snapshot.Events.Add(alert);
-        memory.NoteChange(Urgency.Now);
+        memory.NoteChange(SaveUrgency.Now);
     }
 
     private IEnumerable<string> ListInvalidReceivers() =>

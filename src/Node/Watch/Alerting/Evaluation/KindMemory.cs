@@ -7,21 +7,22 @@ namespace Weir.Node.Watch.Alerting.Evaluation;
 /// different versions cannot be compared, so each version is learned separately.</summary>
 /// <param name="Memory">The key of the rule's <see cref="KindRule"/>.</param>
 /// <param name="Scope">A Compose project or namespace; "" for the record that covers all of them.</param>
-internal readonly record struct ServiceKey(string Memory, string Tenant, string Service, int Version, string Scope = "")
+internal readonly record struct KnownErrorsKey(
+    string Memory, string Tenant, string Service, int Version, string Scope = "")
 {
     /// <summary>Whether the record holds the kinds of errors whose fingerprint differs from their coarser base
     /// fingerprint (<c>ErrorIdentity.Base</c>). They are stored separately, under the negated version.</summary>
     public bool IsOfDetails => Version < 0;
 
-    public ServiceKey ToDetails() => this with { Version = -Version };
+    public KnownErrorsKey ToDetails() => this with { Version = -Version };
 
-    public ServiceKey ToAllScopes() => this with { Scope = "" };
+    public KnownErrorsKey ToAllScopes() => this with { Scope = "" };
 
     /// <summary>Returns the key of the service's record for one Compose project or namespace. That record holds all its
     /// kinds of errors together, so its version is never negated as for <see cref="IsOfDetails"/>.</summary>
-    public ServiceKey ToOwnScope() => this with { Version = Math.Abs(Version) };
+    public KnownErrorsKey ToOwnScope() => this with { Version = Math.Abs(Version) };
 
-    public static ServiceKey Of(ServiceKinds record) =>
+    public static KnownErrorsKey Of(ServiceKinds record) =>
         new(record.Memory, record.Tenant, record.Service, record.Version, record.Scope);
 }
 
@@ -39,7 +40,7 @@ internal readonly record struct KnownKind(long SeenAt, long FirstAt)
 }
 
 /// <summary>The kinds of errors that a <c>new</c> rule has seen in one service.</summary>
-internal sealed class KnownService
+internal sealed class KnownErrors
 {
     public bool IsOfScope { get; init; }
 
@@ -68,12 +69,12 @@ internal sealed class KindMemory
     /// largest tenant's services.</summary>
     private const int EvictedPart = 20;
 
-    private readonly Dictionary<ServiceKey, KnownService> _services = [];
-    private readonly Dictionary<ServiceKey, KnownService> _scopes = [];
+    private readonly Dictionary<KnownErrorsKey, KnownErrors> _services = [];
+    private readonly Dictionary<KnownErrorsKey, KnownErrors> _scopes = [];
     private int _kinds;
     private int _scopeKinds;
 
-    public IReadOnlyDictionary<ServiceKey, KnownService> Services => _services;
+    public IReadOnlyDictionary<KnownErrorsKey, KnownErrors> Services => _services;
 
     /// <summary>When an evaluator last moved the changes from its snapshot into this memory; 0 if that never
     /// happened.</summary>
@@ -81,15 +82,15 @@ internal sealed class KindMemory
 
     public bool IsUnsaved { get; set; }
 
-    public static ServiceKinds CreateRecord(ServiceKey key, KnownService service) => new()
+    public static ServiceKinds CreateRecord(KnownErrorsKey key, KnownErrors service) => new()
     {
         Memory = key.Memory, Tenant = key.Tenant, Service = key.Service, Version = key.Version, Scope = key.Scope,
         Since = service.Since, SeenAt = service.SeenAt,
     };
 
-    public KnownService? Find(ServiceKey key) => GetTable(key).GetValueOrDefault(key);
+    public KnownErrors? Find(KnownErrorsKey key) => GetTable(key).GetValueOrDefault(key);
 
-    public KnownService AddService(ServiceKey key, long since, long seenAt)
+    public KnownErrors AddService(KnownErrorsKey key, long since, long seenAt)
     {
         var isOfScope = key.Scope.Length > 0;
         while (isOfScope && _scopeKinds >= AlertLimits.ScopeKindsMax) EvictServices(_scopes);
@@ -97,7 +98,7 @@ internal sealed class KindMemory
         if (!table.TryGetValue(key, out var service))
         {
             if (table.Count >= (isOfScope ? AlertLimits.ScopesMax : AlertLimits.ServicesMax)) EvictServices(table);
-            table[key] = service = new KnownService { IsOfScope = isOfScope };
+            table[key] = service = new KnownErrors { IsOfScope = isOfScope };
         }
 
         service.Since = Math.Min(service.Since, since);
@@ -105,7 +106,7 @@ internal sealed class KindMemory
         return service;
     }
 
-    public void AddKind(KnownService service, ulong fingerprint, KnownKind kind)
+    public void AddKind(KnownErrors service, ulong fingerprint, KnownKind kind)
     {
         if (!service.Kinds.TryGetValue(fingerprint, out var before))
         {
@@ -122,7 +123,7 @@ internal sealed class KindMemory
     {
         foreach (var record in records)
         {
-            var service = AddService(ServiceKey.Of(record), record.Since, record.SeenAt);
+            var service = AddService(KnownErrorsKey.Of(record), record.Since, record.SeenAt);
             for (var i = 0; i < Math.Min(record.Fingerprints.Count, record.Times.Count); i++)
             {
                 var kind = new KnownKind(record.Times[i], record.FirstTimes.ElementAtOrDefault(i));
@@ -164,18 +165,19 @@ internal sealed class KindMemory
         return stored;
     }
 
-    private Dictionary<ServiceKey, KnownService> GetTable(ServiceKey key) => key.Scope.Length > 0 ? _scopes : _services;
+    private Dictionary<KnownErrorsKey, KnownErrors> GetTable(KnownErrorsKey key) =>
+        key.Scope.Length > 0 ? _scopes : _services;
 
-    private void CountKinds(KnownService service, int added)
+    private void CountKinds(KnownErrors service, int added)
     {
         if (service.IsOfScope) _scopeKinds += added;
         else _kinds += added;
     }
 
-    private KnownService FindLargest() => _services.GroupBy(one => one.Key.Tenant, one => one.Value)
+    private KnownErrors FindLargest() => _services.GroupBy(one => one.Key.Tenant, one => one.Value)
         .MaxBy(tenant => tenant.Sum(service => service.Kinds.Count))!.MaxBy(service => service.Kinds.Count)!;
 
-    private void EvictKinds(KnownService service)
+    private void EvictKinds(KnownErrors service)
     {
         var oldest = service.Kinds.OrderBy(kind => kind.Value.SeenAt)
             .Take(AlertLimits.KindsEachMax / EvictedPart).ToList();
@@ -186,7 +188,7 @@ internal sealed class KindMemory
 
     /// <summary>Evicts services of the largest tenant. Short-lived names, such as those of one-off containers, are
     /// evicted before services that have logged for more than an hour.</summary>
-    private void EvictServices(Dictionary<ServiceKey, KnownService> table)
+    private void EvictServices(Dictionary<KnownErrorsKey, KnownErrors> table)
     {
         var largest = table.GroupBy(one => one.Key.Tenant).MaxBy(tenant => tenant.Count())!.ToList();
         var evicted = largest.OrderBy(one => one.Value.SeenAt - one.Value.Since >= AlertLimits.LearningMs)
@@ -194,7 +196,7 @@ internal sealed class KindMemory
         foreach (var (key, _) in evicted) Remove(key);
     }
 
-    private void Remove(ServiceKey key)
+    private void Remove(KnownErrorsKey key)
     {
         if (GetTable(key).Remove(key, out var service)) CountKinds(service, -service.Kinds.Count);
     }

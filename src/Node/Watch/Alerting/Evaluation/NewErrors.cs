@@ -48,7 +48,7 @@ internal sealed class NewErrors(AlertMemory memory)
     private readonly HashSet<ulong> _families = [];
 
     private readonly List<ReportedKind> _reported = [];
-    private readonly Dictionary<ServiceKey, ServiceKinds> _recent = [];
+    private readonly Dictionary<KnownErrorsKey, ServiceKinds> _recent = [];
 
     /// <summary>The <c>new</c> rules, by their key in <see cref="KindState.Rules"/>.</summary>
     private readonly Dictionary<string, AlertRule> _rules = [];
@@ -134,7 +134,7 @@ internal sealed class NewErrors(AlertMemory memory)
             .ToList();
         foreach (var (id, _) in dropped) State.Rules.Remove(id);
         memory.Kinds.Keep(State.Rules.Keys);
-        if (!before.Equals(State.Rules)) memory.NoteChange(Urgency.Now);
+        if (!before.Equals(State.Rules)) memory.NoteChange(SaveUrgency.Now);
 
         void Succeed(Func<AlertRule, KindRule, bool> isSame) => rules.RemoveAll(rule =>
             State.Rules.Any(one => isSame(rule, one.Value) && _rules.TryAdd(one.Key, rule)));
@@ -176,7 +176,7 @@ internal sealed class NewErrors(AlertMemory memory)
     {
         if (kind.Key.Details is not { Identity.Family: var family }) return true;
         if (_families.Count >= FamiliesMax) _families.Clear();
-        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version, kind.Key.Scope);
+        var key = new KnownErrorsKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version, kind.Key.Scope);
         if (IsKnown(key, family, kind.ReadAt + State.ClockOffsetMs)) return false;
         var scope = StableHash.Combine(DataWords.GetScope(key.Tenant, key.Service), (ulong)key.Version);
         return _families.Add(ErrorKindId.Of($"{id}\n{key.Scope}", StableHash.Combine(scope, family)));
@@ -186,7 +186,7 @@ internal sealed class NewErrors(AlertMemory memory)
     {
         if (kind.Key.Details is null) return false;
         var identity = kind.Key.Details.Identity;
-        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version);
+        var key = new KnownErrorsKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version);
         if (identity.Kind != identity.Base) key = key.ToDetails();
         return IsKnown(key, identity.Kind, kind.ReadAt + State.ClockOffsetMs);
     }
@@ -194,7 +194,7 @@ internal sealed class NewErrors(AlertMemory memory)
     /// <returns>Whether it is a new kind that was read after the first hour of its rule and service.</returns>
     private bool Learn(string id, ReportedKind kind)
     {
-        var key = new ServiceKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version, kind.Key.Scope);
+        var key = new KnownErrorsKey(id, kind.Tenant, kind.Key.Service, kind.Key.Version, kind.Key.Scope);
         var readAt = kind.ReadAt + State.ClockOffsetMs;
         if (key.Scope.Length > 0) NoteService(key, readAt, readAt);
         var service = NoteService(key.ToAllScopes(), readAt, readAt);
@@ -217,7 +217,7 @@ internal sealed class NewErrors(AlertMemory memory)
     }
 
     /// <returns>True if neither this kind nor a kind that differs from it only in variable data is known.</returns>
-    private bool RememberDetails(ServiceKey key, long since, Wording wording, long readAt)
+    private bool RememberDetails(KnownErrorsKey key, long since, Wording wording, long readAt)
     {
         NoteService(key.ToAllScopes(), since, readAt);
         if (wording.PathKind != 0 && IsKnown(key, wording.PathKind, readAt))
@@ -234,12 +234,12 @@ internal sealed class NewErrors(AlertMemory memory)
         return Remember(key, wording.Fingerprint, readAt) && !hasKnownKind;
     }
 
-    private KnownService NoteService(ServiceKey key, long since, long readAt)
+    private KnownErrors NoteService(KnownErrorsKey key, long since, long readAt)
     {
         var service = Find(key);
         var refreshMs = service?.SeenAt - service?.Since < AlertLimits.LearningMs ? KindRefreshMs : ServiceRefreshMs;
         if (service is not null && since >= service.Since && readAt - service.SeenAt < refreshMs) return service;
-        memory.NoteChange(service is null ? Urgency.Now : Urgency.Soon);
+        memory.NoteChange(service is null ? SaveUrgency.Now : SaveUrgency.Soon);
         service = memory.Kinds.AddService(key, since, readAt);
         GetRecent(key, service);
         return service;
@@ -247,22 +247,22 @@ internal sealed class NewErrors(AlertMemory memory)
 
     /// <summary>Whether the kind is known in the key's scope (project or namespace), because it has occurred there or
     /// the scope has inherited it.</summary>
-    private bool IsKnown(ServiceKey key, ulong fingerprint, long readAt) => IsInherited(key, fingerprint, readAt)
+    private bool IsKnown(KnownErrorsKey key, ulong fingerprint, long readAt) => IsInherited(key, fingerprint, readAt)
         || (key.Scope.Length > 0 && Find(key.ToOwnScope())?.Knows(fingerprint, readAt) == true);
 
     /// <summary>Whether the service had this kind of error before the key's scope (Compose project or namespace)
     /// appeared. For a key without a scope, it is enough that the service has had the kind.</summary>
-    private bool IsInherited(ServiceKey key, ulong fingerprint, long readAt)
+    private bool IsInherited(KnownErrorsKey key, ulong fingerprint, long readAt)
     {
         var service = Find(key.ToAllScopes());
         if (service is null || !service.Knows(fingerprint, readAt)) return false;
         return key.Scope.Length == 0 || service.Kinds[fingerprint].FirstAt < (Find(key.ToOwnScope())?.Since ?? readAt);
     }
 
-    private KnownService? Find(ServiceKey key) => memory.Kinds.Find(key);
+    private KnownErrors? Find(KnownErrorsKey key) => memory.Kinds.Find(key);
 
     /// <returns>Whether the fingerprint is new for the service in the key's Compose project or namespace.</returns>
-    private bool Remember(ServiceKey key, ulong fingerprint, long readAt)
+    private bool Remember(KnownErrorsKey key, ulong fingerprint, long readAt)
     {
         var isNew = !IsKnown(key, fingerprint, readAt);
         var hasScope = key.Scope.Length > 0;
@@ -273,14 +273,14 @@ internal sealed class NewErrors(AlertMemory memory)
         return isNew;
     }
 
-    private void Store(ServiceKey key, ulong fingerprint, KnownKind kind)
+    private void Store(KnownErrorsKey key, ulong fingerprint, KnownKind kind)
     {
         var service = Find(key) ?? NoteService(key, kind.SeenAt, kind.SeenAt);
         var before = service.Kinds.GetValueOrDefault(fingerprint);
         var isKnown = service.Knows(fingerprint, kind.SeenAt) && before.FirstAt <= kind.FirstAt;
         if (isKnown && kind.SeenAt - before.SeenAt < KindRefreshMs) return;
         // The node reports a kind only once, so the kind has to be saved before the report is confirmed.
-        memory.NoteChange(isKnown ? Urgency.Soon : Urgency.Now);
+        memory.NoteChange(isKnown ? SaveUrgency.Soon : SaveUrgency.Now);
         // Get the service's record again, because enforcing the limit on scopes can evict and recreate it.
         service = memory.Kinds.AddService(key, kind.SeenAt, service.SeenAt);
         memory.Kinds.AddKind(service, fingerprint, kind);
@@ -290,7 +290,7 @@ internal sealed class NewErrors(AlertMemory memory)
         recent.FirstTimes.Add(service.Kinds[fingerprint].FirstAt);
     }
 
-    private ServiceKinds GetRecent(ServiceKey key, KnownService service)
+    private ServiceKinds GetRecent(KnownErrorsKey key, KnownErrors service)
     {
         if (!_recent.TryGetValue(key, out var record))
             State.Recent.Add(_recent[key] = record = KindMemory.CreateRecord(key, service));
@@ -313,6 +313,6 @@ internal sealed class NewErrors(AlertMemory memory)
         memory.Kinds.Expire(now);
         memory.Kinds.Generation = Math.Max(now, memory.Kinds.Generation + 1);
         memory.Kinds.IsUnsaved = true;
-        memory.NoteChange(Urgency.Now);
+        memory.NoteChange(SaveUrgency.Now);
     }
 }

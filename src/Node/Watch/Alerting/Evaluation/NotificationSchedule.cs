@@ -82,13 +82,13 @@ internal sealed class NotificationSchedule(AlertMemory memory)
         if (message.Updates is [{ Head: { IsEvent: true } sent }])
         {
             sent.Owed.Remove(receiver.Name);
-            memory.NoteChange(Urgency.Now);
+            memory.NoteChange(SaveUrgency.Now);
             return;
         }
 
         foreach (var (head, isFiring, earlier) in message.Updates)
         {
-            if (!isFiring || earlier.Count > 0 || !IsKnown(receiver, head)) memory.NoteChange(Urgency.Now);
+            if (!isFiring || earlier.Count > 0 || !IsKnown(receiver, head)) memory.NoteChange(SaveUrgency.Now);
             if (!IsKnown(receiver, head))
             {
                 head.Notified.Add(receiver.Name);

@@ -18,7 +18,7 @@ internal sealed class AlertState
     private const long SaveEveryMs = 4000;
 
     private readonly Lock _gate = new();
-    private readonly ClockWatch _clock;
+    private readonly ClockSetback _clock;
     private readonly string _self;
     private volatile AlertSettings _settings = AlertSettings.None;
     private volatile bool _isEvaluating;
@@ -27,7 +27,7 @@ internal sealed class AlertState
 
     /// <summary>Null until this node has evaluated, and again after it has stopped evaluating or the clock has
     /// stepped.</summary>
-    private Evaluator? _evaluator;
+    private AlertEvaluator? _evaluator;
 
     private bool _hasNews;
     private long _savedAt;
@@ -38,7 +38,7 @@ internal sealed class AlertState
         _memory = new AlertMemory(stored);
         _memory.Kinds.Merge(stored.Kinds?.Recent ?? []);
         _self = self;
-        _clock = new ClockWatch(time);
+        _clock = new ClockSetback(time);
         // A save time in the future means that the clock was set back. A clock that was set forward looks like a
         // downtime.
         var now = ReadClock();
@@ -105,7 +105,7 @@ internal sealed class AlertState
         {
             var now = ReadClock();
             var round = new EvaluationRound(GetRules(now), destinations, now);
-            return (_evaluator ??= new Evaluator(_memory, _self, round)).Run(round, input);
+            return (_evaluator ??= new AlertEvaluator(_memory, _self, round)).Run(round, input);
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class AlertState
     {
         lock (_gate)
         {
-            if (_memory.Changes > Urgency.None || _evaluator?.IsBusy != false) return TimeSpan.Zero;
+            if (_memory.Changes > SaveUrgency.None || _evaluator?.IsBusy != false) return TimeSpan.Zero;
             var hasResults = !_memory.Counts.IsEmpty || _memory.Snapshot.Active.Count > 0;
             return (_rules?.Rules ?? []).Where(rule => !rule.IsNew && (hasResults || rule.Expression.DetectsAbsence))
                 .Select(rule => TimeSpan.FromMilliseconds(RuleEvaluator.GetIntervalMs(rule))).Append(longest).Min();
@@ -250,9 +250,9 @@ internal sealed class AlertState
             var now = ReadClock();
             var snapshot = _memory.Snapshot;
             if (hasFailed || (isLast && snapshot.Counters.Count + snapshot.Active.Count > 0)) _memory.NoteChange();
-            var isDue = isLast || _memory.Changes == Urgency.Now || Math.Abs(now - _savedAt) >= SaveEveryMs;
-            if (_memory.Changes == Urgency.None || !isDue) return null;
-            _memory.Changes = Urgency.None;
+            var isDue = isLast || _memory.Changes == SaveUrgency.Now || Math.Abs(now - _savedAt) >= SaveEveryMs;
+            if (_memory.Changes == SaveUrgency.None || !isDue) return null;
+            _memory.Changes = SaveUrgency.None;
             _savedAt = now;
             if (_isEvaluating) NoteSave(now);
             foreach (var (id, _) in snapshot.Silences.Where(one => one.Value.KeptUntil < now).ToList())
@@ -332,7 +332,7 @@ internal sealed class AlertState
             var open = AlertMerge.DescribeOpen(_memory.Snapshot);
             _hasNews |= isFromEvaluator && !_isEvaluating && !open.SetEquals(openThere);
             if (!isReplaced && !hasNewSilence && open.SetEquals(openHere)) return;
-            _memory.NoteChange(Urgency.Now);
+            _memory.NoteChange(SaveUrgency.Now);
         }
 
         Wake.Set();
@@ -350,7 +350,7 @@ internal sealed class AlertState
     private void NoteSilence()
     {
         _hasNews = true;
-        _memory.NoteChange(Urgency.Now);
+        _memory.NoteChange(SaveUrgency.Now);
         Wake.Set();
     }
 
@@ -366,15 +366,15 @@ internal sealed class AlertState
         ? _rules : _rules = new RuleSet(_settings, _memory.Snapshot, now);
 
     /// <summary>Reads the clock. After a clock step, it shifts the stored times so that everything keeps its age, and
-    /// discards the <see cref="Evaluator"/>. It also updates the time of the last save, so that the next
-    /// <see cref="Evaluator"/> does not assume a downtime.</summary>
+    /// discards the <see cref="AlertEvaluator"/>. It also updates the time of the last save, so that the next
+    /// <see cref="AlertEvaluator"/> does not assume a downtime.</summary>
     private long ReadClock()
     {
         var now = _clock.Read(out var stepMs);
         if (stepMs == 0) return now;
         _memory.Shift(stepMs);
         if (_evaluator is not null) NoteSave(now);
-        if (_memory.Snapshot.SavedAt > 0) _memory.NoteChange(Urgency.Now);
+        if (_memory.Snapshot.SavedAt > 0) _memory.NoteChange(SaveUrgency.Now);
         _evaluator = null;
         _rules = null;
         return now;

@@ -18,7 +18,7 @@ internal sealed class CountReporter
     private readonly LineCounting _counting;
     private readonly IStateFile _file;
     private readonly TimeProvider _time;
-    private readonly ClockWatch _clock;
+    private readonly ClockSetback _clock;
     private readonly Func<string, NodeMessage, ValueTask<bool>> _send;
     private StoredCountReports _saved;
     private CounterList _counters;
@@ -41,7 +41,7 @@ internal sealed class CountReporter
         LineCounting counting, IStateFile file, TimeProvider time, Func<string, NodeMessage, ValueTask<bool>> send)
     {
         (_counting, _file, _time, _send) = (counting, file, time, send);
-        _clock = new ClockWatch(time);
+        _clock = new ClockSetback(time);
         _saved = file.Load(StoredCountReports.Parser);
         (_counters, _unconfirmed) = (_saved.Counters ??= new(), _saved.Unconfirmed?.Clone());
         _isComplete = counting.Install(_counters);

@@ -76,7 +76,7 @@ internal static class PodTrouble
         if (container.Waiting.Length > 0) return $": container {container.Name} is waiting: {container.Waiting}";
         var exit = container.IsRunning ? null : container.LastExit;
         if (exit is not null) return $": container {container.Name} has ended: {exit.Reason}, exit code {exit.Code}";
-        var probe = warnings.Where(warning => warning.Probe != ProbeKind.None && warning.IsAbout(pod.Key, pod.Uid))
+        var probe = warnings.Where(warning => warning.Probe != PodProbe.None && warning.IsAbout(pod.Key, pod.Uid))
             .Where(warning => warning.Container == container.Name).MaxBy(warning => warning.At);
         if (probe is not null) return $": container {container.Name}: {probe.Message}";
         return pod.Phase == PodPhase.Pending ? $": container {container.Name} is still running" : "";

@@ -5,7 +5,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Pushing.Sending;
 
-/// <summary>Waits between the attempts of one lane, and enters their outcomes in the <see cref="PathRecord"/>.
+/// <summary>Waits between the attempts of one lane, and enters their outcomes in the <see cref="PathOutages"/>.
 /// </summary>
 internal sealed class LaneBackoff(BackendContext lane, PushingControls writer)
 {
@@ -14,7 +14,7 @@ internal sealed class LaneBackoff(BackendContext lane, PushingControls writer)
     /// <summary>The time that a lookup may take before the next attempt.</summary>
     private static readonly TimeSpan LookupMargin = TimeSpan.FromSeconds(10);
 
-    private readonly PathRecord _path = lane.Writer.GetPath(lane.Endpoint);
+    private readonly PathOutages _path = lane.Writer.GetPath(lane.Endpoint);
     private long? _attemptedAt;
     private int _timeouts; // consecutive timeouts
     private int _wakes;
@@ -65,7 +65,7 @@ internal sealed class LaneBackoff(BackendContext lane, PushingControls writer)
     {
         using var alarm = new CancellationTokenSource(Timeout.InfiniteTimeSpan, lane.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(alarm.Token, cancel);
-        var sleeper = new PathRecord.Sleeper(lane.Tenant, alarm, new Deadline(lane.Time, wait.Least), _wakes);
+        var sleeper = new PathOutages.Sleeper(lane.Tenant, alarm, new Deadline(lane.Time, wait.Least), _wakes);
         _path.Add(sleeper, _attemptedAt);
         try
         {

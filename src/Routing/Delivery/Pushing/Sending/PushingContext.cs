@@ -11,7 +11,7 @@ namespace Weir.Routing.Delivery.Pushing.Sending;
 /// <param name="Supervisor">The parent of the writers' loops in the actor tree.</param>
 internal record PushingContext(Supervisor Supervisor, NodeEvents Events, TimeProvider Time)
 {
-    private readonly ConditionalWeakTable<IPushClient, PathRecord> _paths = [];
+    private readonly ConditionalWeakTable<IPushClient, PathOutages> _paths = [];
 
     public LaneEvents LaneEvents { get; } = new(Events);
 
@@ -27,5 +27,6 @@ internal record PushingContext(Supervisor Supervisor, NodeEvents Events, TimePro
 
     /// <summary>Returns the record of an endpoint's outages. It lasts as long as the endpoint's client, so a
     /// reconfigured endpoint gets a new one.</summary>
-    public PathRecord GetPath(EndpointSettings endpoint) => _paths.GetValue(endpoint.Client, _ => new PathRecord(Time));
+    public PathOutages GetPath(EndpointSettings endpoint) =>
+        _paths.GetValue(endpoint.Client, _ => new PathOutages(Time));
 }

@@ -15,7 +15,8 @@ internal static class AlloyDatabase
     public static void Unpack(string name, string path)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        var packed = Path.Combine(Repository.Root, "tests/Node.Tests/Collect/Sources/FileLog/AlloyDatabases", $"{name}.gz");
+        var packed = Path.Combine(
+            Repository.Root, "tests/Node.Tests/Collect/Sources/FileLog/AlloyDatabases", $"{name}.gz");
         using var content = new GZipStream(File.OpenRead(packed), CompressionMode.Decompress);
         using var file = File.Create(path);
         content.CopyTo(file);

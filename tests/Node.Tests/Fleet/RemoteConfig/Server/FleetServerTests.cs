@@ -129,7 +129,7 @@ public sealed class FleetServerTests : IAsyncLifetime
     public async Task A_trial_run_says_that_it_asks_no_server()
     {
         var host = new RecordingHost("remotecfg");
-        await using var node = new RemotecfgSetting(host, NodeFacts.None);
+        await using var node = new RemotecfgSetting(host, CollectorFacts.None);
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => node.RunAsync(new CancellationToken(true)));
 
@@ -204,7 +204,7 @@ public sealed class FleetServerTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.UnsupportedMediaType, unknown.StatusCode);
     }
 
-    private NodeFacts Facts => new(
+    private CollectorFacts Facts => new(
         "id", Path.Combine(_folder.FullName, "copies"), _ => Task.FromResult(""));
 
     /// <summary>Runs a node until it has said how it is, twice: then the server knows it too.</summary>

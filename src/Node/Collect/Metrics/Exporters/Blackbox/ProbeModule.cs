@@ -71,7 +71,7 @@ public sealed record ProbeModule : IValidated
         string yaml, out string problem, Func<string, bool>? isUsed = null)
     {
         var modules = new Dictionary<string, ProbeModule>(StringComparer.Ordinal);
-        if (RecordReader.ParseYaml(yaml, out problem) is not { } file) return modules;
+        if (YamlOptionsReader.ParseYaml(yaml, out problem) is not { } file) return modules;
         var all = (file as ObjectValue)?.Fields.FirstOrDefault(field => field.Key == "modules").Value as ObjectValue;
         if (all is null)
         {
@@ -81,7 +81,7 @@ public sealed record ProbeModule : IValidated
 
         foreach (var (name, fields) in all.Fields)
         {
-            var module = RecordReader.Read<ProbeModule>(fields, $"modules.{name}", out var mistake);
+            var module = YamlOptionsReader.Read<ProbeModule>(fields, $"modules.{name}", out var mistake);
             modules[name] = module ?? new ProbeModule { Mistake = mistake };
             if (module is not null || isUsed?.Invoke(name) == false) continue;
             problem = mistake;

@@ -5,7 +5,7 @@ using Weir.Protocol.Time;
 namespace Weir.Node.Collect.Sources.Files.Tailing;
 
 /// <summary>How a file with a rotated name relates to the log that it is named after.</summary>
-internal enum CopyState : byte
+internal enum CopyMatch : byte
 {
     /// <summary>No copy. It is read like any other file.</summary>
     Separate,
@@ -39,56 +39,56 @@ internal sealed class MatchedCopy(TailedPath path, PathFolder folder)
     public void EndWait() => _awaited = null;
 
     /// <param name="named">The file at the path, of which this tail has read nothing.</param>
-    public CopyState Review(FileFacts named)
+    public CopyMatch Review(FileFacts named)
     {
         var since = _awaited?.File == named.Identity ? _awaited.Value.Since : path.Setting.Time.GetTimestamp();
         var state = Examine(named, since);
-        _awaited = state == CopyState.Pending ? (named.Identity, since) : null;
-        return state == CopyState.Pending && !IsWaiting ? CopyState.Separate : state;
+        _awaited = state == CopyMatch.Pending ? (named.Identity, since) : null;
+        return state == CopyMatch.Pending && !IsWaiting ? CopyMatch.Separate : state;
     }
 
-    private CopyState Examine(FileFacts named, long since)
+    private CopyMatch Examine(FileFacts named, long since)
     {
-        if (path.IsArchive || named.Size == 0 || !HasChangedWithin(named, WaitMax)) return CopyState.Separate;
+        if (path.IsArchive || named.Size == 0 || !HasChangedWithin(named, WaitMax)) return CopyMatch.Separate;
         var logs = _targets.Rotated.ListOriginals(path.Name);
-        if (logs.Count == 0) return CopyState.Separate;
+        if (logs.Count == 0) return CopyMatch.Separate;
         using var copy = folder.TryOpen(new Sibling(path.Name, named), out _, claims: false);
-        if (copy is null || HasPosition(copy)) return CopyState.Separate;
+        if (copy is null || HasPosition(copy)) return CopyMatch.Separate;
         var state = logs.Max(log => Compare(copy, log, since));
         // Check last whether another tail has the copy open, because the log's tail may have switched to it during the
         // comparison.
         var isTaken = path.Setting.Owners.FindRotatedFrom(named.Identity, path.Name, path.FileSystem) is not null;
-        return isTaken ? CopyState.Pending : state;
+        return isTaken ? CopyMatch.Pending : state;
     }
 
     private bool HasPosition(OpenedFile file) => !path.Setting.Owners.IsOpen(file.Identity, except: path.Name)
         && _targets.FindRead(path.Name, file.Facts).Concat(_targets.FindMoved(file.Facts, path.FileSystem))
             .Any(read => read.Offset > 0 && read.IsIn(file));
 
-    private CopyState Compare(OpenedFile copy, string logPath, long since)
+    private CopyMatch Compare(OpenedFile copy, string logPath, long since)
     {
         if (!path.FileSystem.TryStat(logPath, out var facts, out _) || facts.Identity == copy.Identity)
-            return CopyState.Separate;
+            return CopyMatch.Separate;
         using var log = folder.TryOpen(new Sibling(logPath, facts), out _, claims: false);
-        if (log is null) return CopyState.Separate;
+        if (log is null) return CopyMatch.Separate;
         var timings = path.Setting.Timings;
         var isFresh = HasChangedWithin(copy.Facts, timings.TruncationPatience);
-        if (copy.IsCopyOf(log) && isFresh) return CopyState.Pending;
+        if (copy.IsCopyOf(log) && isFresh) return CopyMatch.Pending;
 
         var positions = _targets.FindRead(logPath, facts).ToList();
         log.Refresh();
         var truncated = positions.FindAll(read => read.Offset > 0 && (read.Place.IsDone || !read.IsIn(log)));
         if (truncated.Exists(read => !read.Place.IsDone && (read.IsIn(copy) || read.IsCopiedTo(copy))))
-            return CopyState.Pending;
+            return CopyMatch.Pending;
         // The copy counts as read only if it is no newer than the log's last read. An equal file that was written later
         // may come from the next run of a job.
         if (truncated.Exists(read => read.IsCopiedTo(copy) && copy.Facts.Modified <= read.Place.Modified))
-            return CopyState.AlreadyRead;
+            return CopyMatch.AlreadyRead;
 
         // Wait briefly if the log's position is still at offset 0. Its first lines may be on their way to the spool, so
         // that there are no checksums to compare with yet.
         var mayBeUnstored = isFresh && positions.Exists(read => read.Offset == 0 && !read.Place.IsDone);
-        return mayBeUnstored && !path.IsOver(timings.PartialQuiet, since) ? CopyState.Pending : CopyState.Separate;
+        return mayBeUnstored && !path.IsOver(timings.PartialQuiet, since) ? CopyMatch.Pending : CopyMatch.Separate;
     }
 
     private bool HasChangedWithin(in FileFacts file, TimeSpan period) =>

@@ -123,7 +123,7 @@ internal sealed class PathSurvey(
     /// <summary>Whether an opened but unread file has turned out to be a copy of another target. A copy starts out
     /// empty, so it may have been opened before it could be recognised.</summary>
     private bool IsOthersCopy(Generation file) => !file.IsBegun && !file.IsGone && file.Phase != ReadPhase.Reading
-        && matched.Review(file.File.Refresh()) != CopyState.Separate;
+        && matched.Review(file.File.Refresh()) != CopyMatch.Separate;
 
     /// <returns>False if a listed name now refers to another file.</returns>
     private bool TryOpenNew(List<Sibling> siblings, List<OpenedFile> found, out int namedError)
@@ -176,7 +176,7 @@ internal sealed class PathSurvey(
         if (path.IsArchive && !path.IsRestartAsked && files.Finished.PartsOf(named).Any(read => read.IsAllOf(named)))
             return false;
         if (path.Setting.Owners.FindRotatedFrom(named.Identity, path.Name, path.FileSystem) is null)
-            return matched.Review(named) != CopyState.Pending;
+            return matched.Review(named) != CopyMatch.Pending;
         matched.EndWait();
         path.Setting.Owners.Await(named.Identity, files);
         return false;

@@ -57,7 +57,7 @@ internal sealed class StartPoint(
         }
         else if (first.Offset is { } offset && Fits(file.File, offset)) cursor.Seek(offset);
         else if (first.IsAtEndOf(facts)) SetAtLineStart(file, first.MeasureHistory(facts));
-        else if (matched.Review(facts) == CopyState.AlreadyRead) cursor.Seek(facts.Size);
+        else if (matched.Review(facts) == CopyMatch.AlreadyRead) cursor.Seek(facts.Size);
         _first = default; // applies only to the first file at the path
         if (cursor.Offset > 0) file.BeginReading();
         if (path.IsArchive) file.File.Renew(); // free the decompression buffers until it is read

@@ -47,7 +47,7 @@ internal sealed record ContainerExit(int Code, string Reason, long At, bool IsCr
 /// <param name="IsServer">The kubelet restarts the container after any exit.</param>
 /// <param name="IsBeingStopped">The kubelet is stopping the container because its pod is ending.</param>
 /// <param name="ReadyUntil">When the pod was last ready, in milliseconds since the epoch; 0 if it never was.</param>
-internal readonly record struct ContainerPlace(bool IsServer, bool IsBeingStopped, long ReadyUntil);
+internal readonly record struct ExitContext(bool IsServer, bool IsBeingStopped, long ReadyUntil);
 
 /// <summary>The status of one container of a pod. Times are milliseconds since the epoch.</summary>
 internal sealed record ContainerFacts(string Name, int Restarts, bool IsRunning, bool IsReady)
@@ -92,7 +92,7 @@ internal sealed record ContainerFacts(string Name, int Restarts, bool IsRunning,
     private bool WasLooping { get; init; }
 
     /// <param name="before">The previous status of the same container.</param>
-    public static ContainerFacts Read(JsonElement status, ContainerPlace place, ContainerFacts? before)
+    public static ContainerFacts Read(JsonElement status, ExitContext place, ContainerFacts? before)
     {
         var state = status.Find("state");
         var reason = state.Find("waiting").ReadText("reason");

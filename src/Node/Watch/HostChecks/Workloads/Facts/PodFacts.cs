@@ -182,7 +182,7 @@ internal sealed record PodFacts(ObjectKey Key, string Uid, ObjectKey? Owner, Pod
         // A disruption is, for example, a preemption or the shutdown of the pod's node.
         var isDisrupted = !IsLive && json.Find("status").FindCondition("DisruptionTarget", isTrue: true).IsObject();
         var readyUntil = WasReady ? ReadinessSince : 0;
-        var place = new ContainerPlace(IsServer, isDisrupted && EvictedAt == 0, IsReady ? long.MaxValue : readyUntil);
+        var place = new ExitContext(IsServer, isDisrupted && EvictedAt == 0, IsReady ? long.MaxValue : readyUntil);
         foreach (var status in json.Find("status").ListItems("initContainerStatuses"))
         {
             var isSidecar = json.Find("spec").ListItems("initContainers").Exists(spec =>

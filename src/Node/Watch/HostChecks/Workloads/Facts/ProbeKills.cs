@@ -30,7 +30,7 @@ internal sealed class ProbeKills(List<WarningFacts> warnings, long graceMs)
     public ContainerFacts AddTo(ContainerFacts container)
     {
         var failures = warnings.FindAll(warning =>
-            warning.Container == container.Name && warning.Probe is ProbeKind.Liveness or ProbeKind.Startup);
+            warning.Container == container.Name && warning.Probe is PodProbe.Liveness or PodProbe.Startup);
         var exits = new List<ContainerExit>();
         foreach (var exit in container.Exits)
         {
@@ -50,7 +50,7 @@ internal sealed class ProbeKills(List<WarningFacts> warnings, long graceMs)
 
         // Ignore startup probe failures if the run became ready, because that probe also fails at the beginning of a
         // good run.
-        var suspects = failures.FindAll(failure => failure.Probe == ProbeKind.Liveness || !exit.WasReady);
+        var suspects = failures.FindAll(failure => failure.Probe == PodProbe.Liveness || !exit.WasReady);
         var count = suspects.Sum(failure => (long)failure.Count);
         if (count < FailureThreshold) return null;
         var slow = suspects.Find(failure => IsJustBefore(failure, exit, PromptMsMax + Math.Min(graceMs, GraceMsMax)));
@@ -77,5 +77,5 @@ internal sealed class ProbeKills(List<WarningFacts> warnings, long graceMs)
     /// kill.</summary>
     private static bool IsJustBefore(WarningFacts failure, ContainerExit exit, long withinMs) =>
         failure.At >= Math.Max(exit.StartedAt, exit.At - withinMs)
-        && failure.At <= exit.At + (failure.Probe == ProbeKind.Liveness ? TimeSpan.MillisecondsPerSecond : 0);
+        && failure.At <= exit.At + (failure.Probe == PodProbe.Liveness ? TimeSpan.MillisecondsPerSecond : 0);
 }

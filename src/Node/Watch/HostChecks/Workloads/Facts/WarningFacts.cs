@@ -4,7 +4,7 @@ using Weir.Node.Watch.HostChecks.Model;
 
 namespace Weir.Node.Watch.HostChecks.Workloads.Facts;
 
-internal enum ProbeKind : byte { None, Readiness, Liveness, Startup }
+internal enum PodProbe : byte { None, Readiness, Liveness, Startup }
 
 /// <summary>An event of the type Warning.</summary>
 /// <param name="At">The event's last occurrence, in milliseconds since the epoch.</param>
@@ -20,7 +20,7 @@ internal sealed partial record WarningFacts(ObjectKey About, string Reason, stri
     public bool BlocksCreation => Reason == "FailedCreate";
 
     /// <summary>Whether any workload rule uses this warning.</summary>
-    public bool IsEvidence => BlocksStart || BlocksCreation || Probe != ProbeKind.None;
+    public bool IsEvidence => BlocksStart || BlocksCreation || Probe != PodProbe.None;
 
     public long FirstAt { get; private init; }
 
@@ -32,7 +32,7 @@ internal sealed partial record WarningFacts(ObjectKey About, string Reason, stri
     public string Container { get; private init; } = "";
 
     /// <summary>The probe that has failed.</summary>
-    public ProbeKind Probe { get; private init; }
+    public PodProbe Probe { get; private init; }
 
     public static WarningFacts Read(JsonElement json)
     {
@@ -44,9 +44,9 @@ internal sealed partial record WarningFacts(ObjectKey About, string Reason, stri
             json.Find("metadata").ReadTime("creationTimestamp"),
         ];
         var message = json.ReadText("message").Trim();
-        var probe = json.ReadText("reason") == "Unhealthy" ? FindProbe(message) : ProbeKind.None;
+        var probe = json.ReadText("reason") == "Unhealthy" ? FindProbe(message) : PodProbe.None;
         // Removes URL queries, because notifications quote the message, and a probe's URL can contain a token.
-        if (probe != ProbeKind.None) message = UrlQuery().Replace(message, "$1").ReplaceLineEndings(" ");
+        if (probe != PodProbe.None) message = UrlQuery().Replace(message, "$1").ReplaceLineEndings(" ");
         return new WarningFacts(
             new ObjectKey(about.ReadText("kind"), about.ReadText("namespace"), about.ReadText("name")),
             json.ReadText("reason"), CauseText.Shorten(message),
@@ -64,8 +64,8 @@ internal sealed partial record WarningFacts(ObjectKey About, string Reason, stri
 
     /// <summary>Finds the kind of probe in an event's message, the only place where the kubelet names it. The message
     /// may have a prefix for combined events.</summary>
-    private static ProbeKind FindProbe(string message) => Array.Find(
-        Enum.GetValues<ProbeKind>(), kind => message.Contains($"{kind} probe failed", StringComparison.Ordinal));
+    private static PodProbe FindProbe(string message) => Array.Find(
+        Enum.GetValues<PodProbe>(), kind => message.Contains($"{kind} probe failed", StringComparison.Ordinal));
 
     [GeneratedRegex("""(https?://[^\s"?]+)\?[^\s"]*""")]
     private static partial Regex UrlQuery();

@@ -14,7 +14,7 @@ namespace Weir.Routing.Delivery.Pushing.Backends.Loki;
 /// queries it for the stored lines. It avoids resending stored entries, because metric queries would count them
 /// twice.</remarks>
 internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBackend loki, LateLines late)
-    : EntrySearch(entries, port, loki.Memory)
+    : RejectionSearch(entries, port, loki.Memory)
 {
     /// <summary>The most streams of one push that get a request of their own at the stream limit.</summary>
     private const int AloneMax = 64;

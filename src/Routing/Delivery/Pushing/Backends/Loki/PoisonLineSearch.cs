@@ -10,7 +10,7 @@ namespace Weir.Routing.Delivery.Pushing.Backends.Loki;
 /// a dead letter only if it keeps failing when it is sent alone, while Loki accepts another line of the same stream.
 /// Streams that fail as a whole go to the <see cref="FailingStreamSearch"/>.</remarks>
 internal sealed class PoisonLineSearch(
-    EntrySearch search, PushEntries entries, IPushPort port, LastAccepted lastAccepted)
+    RejectionSearch search, PushEntries entries, IPushPort port, LastAccepted lastAccepted)
 {
     /// <summary>How often a line must fail, each time right after Loki has accepted another line of its stream, before
     /// it becomes a dead letter. With the retries of <see cref="RetryPolicy.Usual"/>, it has then failed for at least
@@ -100,8 +100,8 @@ internal sealed class PoisonLineSearch(
             }
         }
 
-        entries.Refuse(EntrySearch.Join(suspects), stuck);
-        return entries.NotRefused(EntrySearch.Join(failing));
+        entries.Refuse(RejectionSearch.Join(suspects), stuck);
+        return entries.NotRefused(RejectionSearch.Join(failing));
     }
 
     /// <summary>Bisects a part, and settles the lines that do not fail.</summary>
@@ -133,7 +133,7 @@ internal sealed class PoisonLineSearch(
         {
             var oldest = stream.Min(place => entries[place].Timestamp);
             (var near, stream) = entries.Separate(stream, entry => entry.Timestamp - oldest <= AheadMax);
-            foreach (var place in EntrySearch.Spread(near))
+            foreach (var place in RejectionSearch.Spread(near))
             {
                 var verdict = (await PushAsync([place], RetryPolicy.Probe, cancel)).Verdict;
                 if (verdict == Verdict.Accepted) return [place];

@@ -26,7 +26,7 @@ internal sealed class OtlpBackend(BackendContext lane, IPushPort port) : IBacken
 
         var entries = settled.Verdict == Verdict.Refused ? null : lane.Decode(part.Request.Fragments);
         if (entries is null) return Conclusion.Reject(part.Request, settled, lane.Decode);
-        await new EntrySearch(entries, port, _memory).RunAsync(settled, cancel);
+        await new RejectionSearch(entries, port, _memory).RunAsync(settled, cancel);
         return Conclusion.From(entries);
     }
 }

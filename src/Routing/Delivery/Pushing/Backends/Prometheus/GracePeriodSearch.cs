@@ -44,7 +44,7 @@ internal sealed class GracePeriodSearch(PushEntries entries, SampleRequests requ
         bool IsInvalid(int place) => isPast ? TimeOf(place) <= limit : TimeOf(place) >= limit;
 
         var invalid = Array.FindAll(part, IsInvalid);
-        var dropped = EntrySearch.Join(elements.Where(element => Array.Exists(element, IsInvalid)));
+        var dropped = RejectionSearch.Join(elements.Where(element => Array.Exists(element, IsInvalid)));
         return invalid.Length == 0 ? null
             : new Result(answer, invalid, [.. dropped.Except(invalid)], [.. part.Except(dropped)]);
     }

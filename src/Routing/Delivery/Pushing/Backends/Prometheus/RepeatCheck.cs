@@ -51,7 +51,7 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
         while (!checksEach && ListUnchecked(part) is { Length: > SpotSeries } all && ++_resends <= ResendsMax)
         {
             var wasMissing = await ResendEachAsync(all[..SpotSeries], settled, cancel);
-            var answer = await requests.SendAsync(EntrySearch.Join(all[SpotSeries..]), isInDoubt: false, cancel);
+            var answer = await requests.SendAsync(RejectionSearch.Join(all[SpotSeries..]), isInDoubt: false, cancel);
             if (answer.Verdict == Verdict.Accepted || (answer.Verdict == Verdict.Tainted && !wasMissing)) return;
             checksEach = !SampleRefusal.IsRestKept(answer);
         }
@@ -66,7 +66,7 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
         int[] part, Settlement settled, bool checksEach, CancellationToken cancel)
     {
         var all = ListUnchecked(part);
-        int[] others = [.. part.Except(EntrySearch.Join(all))];
+        int[] others = [.. part.Except(RejectionSearch.Join(all))];
         var missing = new List<int[]>();
         var rest = all;
         if (!checksEach && all.Length > _spotSeries)
@@ -83,17 +83,18 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
                 if (!isUnstored)
                 {
                     _spotSeries = ThoroughSeries;
-                    NoteRepeated(EntrySearch.Join(all));
+                    NoteRepeated(RejectionSearch.Join(all));
                     return new Remainder([others], MayBeStored: true);
                 }
             }
 
-            if (isUnstored) return new Remainder([EntrySearch.Join([.. missing, .. rest, others])], MayBeStored: false);
+            if (isUnstored)
+                return new Remainder([RejectionSearch.Join([.. missing, .. rest, others])], MayBeStored: false);
         }
 
         foreach (var series in rest)
             if (TryBeginCheck(series, settled)) missing.Add(await CheckAsync(series, settled, cancel));
-        return new Remainder([EntrySearch.Join(missing), others], MayBeStored: true);
+        return new Remainder([RejectionSearch.Join(missing), others], MayBeStored: true);
     }
 
     /// <summary>Checks whether samples are out of order because an earlier attempt has stored them.</summary>
@@ -102,7 +103,7 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
     /// <returns>The samples that are not settled yet.</returns>
     public async ValueTask<int[]> CheckAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
-        foreach (var series in EntrySearch.Spread(entries.ByStream(part)))
+        foreach (var series in RejectionSearch.Spread(entries.ByStream(part)))
         {
             foreach (var at in new[] { 0, Math.Max(series.Length - 2, 0) }.Distinct())
             {

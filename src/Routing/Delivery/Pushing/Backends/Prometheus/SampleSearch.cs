@@ -13,7 +13,7 @@ namespace Weir.Routing.Delivery.Pushing.Backends.Prometheus;
 /// <remarks>An endpoint accepts the samples of a series only in order, and accepts a repeat only of the newest one. The
 /// oldest sample is therefore safe to send, and shows whether the endpoint has newer ones. The newest is safe only
 /// after the older ones were attempted, because it puts them out of order.</remarks>
-internal sealed class SampleSearch : EntrySearch
+internal sealed class SampleSearch : RejectionSearch
 {
     /// <summary>How often a search may divide samples with <see cref="SampleSplits.GroupByOrder"/>. Without a limit, a
     /// rejected series with descending timestamps would be split once for each sample.</summary>

@@ -67,10 +67,10 @@ internal sealed class SampleSplits(PushEntries entries, SampleMemory memory)
         int[][] groups =
         [
             .. entries.ByStream(part).GroupBy(series => getKey(entries[series[0]]), StringComparer.Ordinal)
-                .Select(EntrySearch.Join),
+                .Select(RejectionSearch.Join),
         ];
         var half = groups.Length / 2;
-        return half == 0 ? null : [EntrySearch.Join(groups[..half]), EntrySearch.Join(groups[half..])];
+        return half == 0 ? null : [RejectionSearch.Join(groups[..half]), RejectionSearch.Join(groups[half..])];
     }
 
     /// <returns>The value up to its first quote, which is enough to group by.</returns>

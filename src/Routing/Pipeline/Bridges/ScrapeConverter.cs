@@ -20,7 +20,7 @@ internal enum SampleDrop
 /// <remarks>The collected scrape takes about 150 bytes for each series. A scrape has at most
 /// <see cref="TargetSamples.SamplesMax"/> series, and at most as many stale markers in addition.</remarks>
 /// <seealso href="docs/reference/components/otelcol.receiver.prometheus.md"/>
-internal sealed class SampleMetrics(SampleFamilies families, ScrapeOrigin? origin, LabelSets sets)
+internal sealed class ScrapeConverter(SampleFamilies families, ScrapeOrigin? origin, LabelSets sets)
 {
     /// <summary>The encoded size at which a request is closed and the next one begins. While a request is built, it
     /// takes about 30 times this much memory.</summary>

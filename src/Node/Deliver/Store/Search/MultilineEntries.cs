@@ -26,7 +26,7 @@ internal record struct PushLine(
 /// <summary>Groups the lines of one push at a time into multi-line entries. It parses the push only on demand, for
 /// example when a line's level depends on the lines before it, or when a caller asks for all lines. Not
 /// thread-safe.</summary>
-internal sealed class PushEntries(LabelSets labelSets)
+internal sealed class MultilineEntries(LabelSets labelSets)
 {
     private readonly List<PushLine> _lines = [];
     private readonly StreamCache<KnownStream> _streams =

@@ -12,20 +12,20 @@ namespace Weir.Routing.Delivery.Counting;
 /// <param name="MayBeEscaped">Whether the filter decodes escapes, so that a line with escapes can match without
 /// containing a word.</param>
 /// <param name="AppliesTo">False for a stream whose labels can satisfy the filter instead.</param>
-internal sealed record Keywords(string[] Words, bool MayBeEscaped, Func<LabelSet, bool> AppliesTo)
+internal sealed record KeywordSet(string[] Words, bool MayBeEscaped, Func<LabelSet, bool> AppliesTo)
 {
     /// <summary>The only letters outside ASCII that <c>(?i)</c> treats as ASCII letters.</summary>
     private const int LongS = 0x17f, KelvinSign = 0x212a;
 
     /// <returns>Null if every line has to be tested.</returns>
-    public static Keywords? Find(LogFilter filter)
+    public static KeywordSet? Find(LogFilter filter)
     {
         var ofTerms = filter.Texts.Select(term =>
             term.AnyOf.Select(pattern => pattern.Parts.MaxBy(part => part.Length)!).ToArray());
         var words = Choose(filter.Query?.LeadingFilters.Select(FindInLineFilter) ?? ofTerms);
-        if (words.Length > 0) return new Keywords(words, MayBeEscaped: filter.Query is null, _ => true);
+        if (words.Length > 0) return new KeywordSet(words, MayBeEscaped: filter.Query is null, _ => true);
         var ofFields = filter.Fields.Select(field =>
-            new Keywords([field.Required ?? ""], true, stream => field.Decide(stream) is null));
+            new KeywordSet([field.Required ?? ""], true, stream => field.Decide(stream) is null));
         return ofFields.Concat(FindInLabelFilters(filter.Query)).LastOrDefault(one => IsUsable(one.Words));
     }
 
@@ -41,13 +41,13 @@ internal sealed record Keywords(string[] Words, bool MayBeEscaped, Func<LabelSet
 
     /// <summary>Derives keywords from label filters. A parser copies its values from the line, so this is valid up to
     /// the first stage that rewrites the line or the labels.</summary>
-    private static IEnumerable<Keywords> FindInLabelFilters(LogQuery? query) =>
+    private static IEnumerable<KeywordSet> FindInLabelFilters(LogQuery? query) =>
         from stage in (query?.Stages ?? []).TakeWhile(stage => stage is LineFilterStage or LabelFilterStage
             or JsonLineStage or LogfmtLineStage or RegexpCaptureStage or PatternCaptureStage)
         let matcher = ((stage as LabelFilterStage)?.Filter as TextFilter)?.Matcher
         where matcher is { Kind: MatchKind.Equal or MatchKind.Regex }
             and { Name: not (LineLevels.Detected or ServiceName.Name or ['_', '_', ..]) }
-        select new Keywords(
+        select new KeywordSet(
             matcher.Pattern is { } regex ? FindInRegex(regex) : [matcher.Value], true,
             stream => !stream.TryGet(matcher.Name, out _));
 

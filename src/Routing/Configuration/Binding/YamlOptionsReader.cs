@@ -8,14 +8,14 @@ namespace Weir.Routing.Configuration.Binding;
 
 /// <summary>Fills option records from YAML in an argument or in a separate file. The records' attributes define what is
 /// allowed, as they do for blocks.</summary>
-public sealed class RecordReader
+public sealed class YamlOptionsReader
 {
     private static readonly SourcePlace Nowhere = new(new SourceFile("", ""), 0, 0);
 
     private readonly bool _isSecret;
     private string _problem = "";
 
-    private RecordReader(bool isSecret) => _isSecret = isSecret;
+    private YamlOptionsReader(bool isSecret) => _isSecret = isSecret;
 
     /// <param name="problem">The syntax error, or "". It never quotes the text.</param>
     /// <returns>Null if the text is not valid YAML.</returns>
@@ -37,14 +37,14 @@ public sealed class RecordReader
     /// <param name="problem">The first error with its path, or "".</param>
     /// <returns>Null if there is an error.</returns>
     public static T? Read<T>(Value value, string path, out string problem)
-        where T : class => Read<T>(new RecordReader(isSecret: false), value, path, out problem);
+        where T : class => Read<T>(new YamlOptionsReader(isSecret: false), value, path, out problem);
 
     /// <summary>Reads YAML that holds secrets and whose scalars are all text. An unknown key is not quoted in the
     /// problem, because a misplaced comma or colon turns a password into a key.</summary>
     internal static T? ReadSecret<T>(Value value, string path, out string problem)
-        where T : class => Read<T>(new RecordReader(isSecret: true), value, path, out problem);
+        where T : class => Read<T>(new YamlOptionsReader(isSecret: true), value, path, out problem);
 
-    private static T? Read<T>(RecordReader reader, Value value, string path, out string problem)
+    private static T? Read<T>(YamlOptionsReader reader, Value value, string path, out string problem)
         where T : class
     {
         var record = reader.ReadRecord(typeof(T), null, value, path);

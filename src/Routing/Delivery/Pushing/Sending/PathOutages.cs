@@ -4,7 +4,7 @@ namespace Weir.Routing.Delivery.Pushing.Sending;
 
 /// <summary>Records the outages and timeouts that all lanes and tests have observed on the path from this node to one
 /// endpoint. Thread-safe.</summary>
-internal sealed class PathRecord(TimeProvider time)
+internal sealed class PathOutages(TimeProvider time)
 {
     private static readonly TimeSpan WakeWithin = TimeSpan.FromSeconds(10);
 

@@ -11,7 +11,7 @@ namespace Weir.Routing.Delivery.Pushing.Searching;
 /// entry, or a response that lists all rejections. This class has the logic that all protocols share, which is all that
 /// OTLP needs.</remarks>
 /// <seealso href="docs/decisions/0062-proof-of-delivery.md"/>
-internal class EntrySearch(PushEntries entries, IPushPort port, RefusalMemory memory)
+internal class RejectionSearch(PushEntries entries, IPushPort port, RefusalMemory memory)
 {
     protected PushEntries Entries => entries;
 

@@ -1,7 +1,7 @@
 namespace Weir.Routing.Delivery.Counting;
 
 /// <summary>Reads the wall clock, and notices when it was set or the machine was suspended. Not thread-safe.</summary>
-internal sealed class ClockWatch(TimeProvider time)
+internal sealed class ClockSetback(TimeProvider time)
 {
     /// <summary>The smallest clock step that is reported. A smaller step moves a window by at most two
     /// buckets.</summary>

@@ -4,7 +4,7 @@ using Weir.Protocol.Checksums;
 namespace Weir.Protocol.Prometheus;
 
 /// <summary>A set of distinct byte strings, each with an index that counts from 0 in the order of insertion.</summary>
-internal sealed class TextTable
+internal sealed class ByteStringSet
 {
     // The seed is random because texts come from targets, which must not be able to provoke hash collisions.
     private readonly ulong _seed = (ulong)Random.Shared.NextInt64();

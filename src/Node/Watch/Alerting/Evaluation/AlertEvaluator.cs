@@ -23,7 +23,7 @@ internal sealed record RoundOutput(List<Fault> Faults, List<(string Node, CountO
 
 /// <summary>One term of this node as the evaluator: a state machine without I/O, clock or lock. Counts, the states of
 /// the nodes, rules and the time go in; alerts, orders and due messages come out.</summary>
-internal sealed class Evaluator
+internal sealed class AlertEvaluator
 {
     private readonly AlertMemory _memory;
     private readonly NodeRoster _nodes;
@@ -35,7 +35,7 @@ internal sealed class Evaluator
     private RuleSet? _stored;
     private long _reviewedAt;
 
-    public Evaluator(AlertMemory memory, string self, EvaluationRound first)
+    public AlertEvaluator(AlertMemory memory, string self, EvaluationRound first)
     {
         _memory = memory;
         _startedAt = first.Now;
@@ -105,7 +105,7 @@ internal sealed class Evaluator
                 snapshot.SentAt.TryAdd(NotificationSchedule.GetKey(receiver, alert), now);
         }
 
-        _memory.NoteChange(Urgency.Now);
+        _memory.NoteChange(SaveUrgency.Now);
     }
 
     private void StoreRules(RuleSet rules)
@@ -118,6 +118,6 @@ internal sealed class Evaluator
         if (isSame) return;
         stored.Clear();
         stored.Add(rules.Records);
-        _memory.NoteChange(Urgency.Now);
+        _memory.NoteChange(SaveUrgency.Now);
     }
 }
