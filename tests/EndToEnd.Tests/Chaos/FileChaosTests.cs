@@ -1,6 +1,7 @@
 using Weir.EndToEnd.Tests.Support;
 using Weir.Node.Deliver.Spool;
 using Weir.Node.OperatingSystem.Linux;
+using Weir.Node.OperatingSystem.Sqlite;
 using Xunit.Abstractions;
 
 namespace Weir.EndToEnd.Tests.Chaos;

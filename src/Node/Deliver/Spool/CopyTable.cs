@@ -1,3 +1,4 @@
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Deliver.Spool;

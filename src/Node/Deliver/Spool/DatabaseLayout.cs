@@ -1,3 +1,5 @@
+using Weir.Node.OperatingSystem.Sqlite;
+
 namespace Weir.Node.Deliver.Spool;
 
 /// <summary>The version of a database's tables, in <c>PRAGMA user_version</c>, and the steps that upgrade

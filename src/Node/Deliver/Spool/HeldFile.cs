@@ -1,5 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using Weir.Node.OperatingSystem.Linux;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
 using Weir.Routing.Foundation.Ports;

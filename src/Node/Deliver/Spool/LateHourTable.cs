@@ -1,3 +1,4 @@
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Ports;

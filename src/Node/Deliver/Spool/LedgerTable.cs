@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Ports;

@@ -1,3 +1,4 @@
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;

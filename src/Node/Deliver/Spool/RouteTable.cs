@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Deliver.Spool;

@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using Weir.Node.OperatingSystem.Linux;
 
 namespace Weir.Node.Deliver.Spool;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;

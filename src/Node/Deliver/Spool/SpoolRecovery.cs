@@ -1,5 +1,6 @@
 using System.Globalization;
 using Weir.Node.OperatingSystem.Linux;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Ledger;
 

@@ -1,4 +1,5 @@
 using SQLitePCL;
+using Weir.Node.OperatingSystem.Sqlite;
 
 namespace Weir.Node.Deliver.Spool;
 

@@ -1,3 +1,4 @@
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
@@ -158,7 +159,7 @@ public sealed class SqliteSpool : ISpool
                     Write(transaction, lettersRemoved);
                     return;
                 }
-                catch (IOException fault) when (LinuxFile.IsFull(fault))
+                catch (IOException fault) when (DatabaseException.IsFull(fault))
                 {
                     _isDiskFull = true;
                     if (isSecond || !CanFree) throw new SpoolFullException(SpoolLimit.Disk, Usage, DiskFree);

@@ -1,3 +1,4 @@
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 
 namespace Weir.Node.Deliver.Spool;

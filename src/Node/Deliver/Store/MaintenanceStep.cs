@@ -1,4 +1,4 @@
-using Weir.Node.Deliver.Spool;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Loops;
 

@@ -1,6 +1,7 @@
 using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store.Parts;
 using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Node.Deliver.Store;

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store.Parts;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Logging;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Weir.Node.Deliver.Spool;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 

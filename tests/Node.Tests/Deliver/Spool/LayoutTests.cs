@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using Weir.Node.Collect.Sources.Files.Reading;
 using Weir.Node.Deliver.Spool;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Deliver.Spool;

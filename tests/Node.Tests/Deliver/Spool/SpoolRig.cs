@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using Weir.Node.Deliver.Spool;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;

@@ -1,4 +1,5 @@
 using Weir.Node.Deliver.Spool;
+using Weir.Node.OperatingSystem.Linux;
 using Weir.Node.Tests.OperatingSystem.Terminal;
 
 namespace Weir.Node.Tests.Deliver.Spool;

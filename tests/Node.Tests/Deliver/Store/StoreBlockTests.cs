@@ -1,9 +1,9 @@
-using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store;
 using Weir.Node.Deliver.Store.Blocks;
 using Weir.Node.Deliver.Store.Parts;
 using Weir.Node.Deliver.Store.Search;
 using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;

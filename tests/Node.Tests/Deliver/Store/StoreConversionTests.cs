@@ -1,7 +1,7 @@
-using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store;
 using Weir.Node.Deliver.Store.Parts;
 using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Deliver.Store;

@@ -1,10 +1,10 @@
 using System.Text;
-using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store;
 using Weir.Node.Deliver.Store.Parts;
 using Weir.Node.Deliver.Store.Search;
 using Weir.Node.Operate.Errors;
 using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Node.Tests.Fleet.Cluster;
 using Weir.Node.Tests.Operate.Search;
 using Weir.Protocol.Time;

@@ -1,6 +1,6 @@
-using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store;
 using Weir.Node.Deliver.Store.Parts;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Time;
 using Weir.Support;
 

@@ -1,5 +1,6 @@
 using Weir.Node.Deliver.Spool;
 using Weir.Node.Fleet.RabbitMq;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;

@@ -1,6 +1,7 @@
 using Weir.Node.Deliver.Spool;
 using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Node.OperatingSystem.Linux;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,5 +1,5 @@
-using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store.Blocks;
+using Weir.Node.OperatingSystem.Sqlite;
 
 namespace Weir.Node.Deliver.Store.Parts;
 

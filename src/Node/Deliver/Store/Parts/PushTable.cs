@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
-using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store.Blocks;
 using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
 using Weir.Routing.Expressions.Filters;

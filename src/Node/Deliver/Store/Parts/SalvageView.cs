@@ -1,6 +1,6 @@
-using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store.Blocks;
 using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 
 namespace Weir.Node.Deliver.Store.Parts;

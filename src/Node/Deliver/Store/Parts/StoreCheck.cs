@@ -1,4 +1,4 @@
-using Weir.Node.Deliver.Spool;
+using Weir.Node.OperatingSystem.Sqlite;
 
 namespace Weir.Node.Deliver.Store.Parts;
 

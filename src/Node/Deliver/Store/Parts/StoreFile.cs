@@ -1,4 +1,5 @@
 using Weir.Node.Deliver.Spool;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 
 namespace Weir.Node.Deliver.Store.Parts;

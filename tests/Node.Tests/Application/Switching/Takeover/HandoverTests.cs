@@ -3,6 +3,7 @@ using Weir.Node.Collect.Sources;
 using Weir.Node.Deliver.Spool;
 using Weir.Node.Operate.Configuration;
 using Weir.Node.OperatingSystem.Logging;
+using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Node.Tests.Collect.Sources.FileLog;
 using Weir.Node.Tests.OperatingSystem.Terminal;
 using Weir.Routing.Configuration.Binding;

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using SQLitePCL;
 
-namespace Weir.Node.Deliver.Spool;
+namespace Weir.Node.OperatingSystem.Sqlite;
 
 /// <summary>SQLite's library from Weir's packages, which is the same on every machine.</summary>
 /// <remarks>Call <see cref="Load"/> before the first connection.</remarks>

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Weir.Node.Deliver.Spool;
+namespace Weir.Node.OperatingSystem.Linux;
 
 /// <summary>File system calls that .NET does not expose.</summary>
 internal static partial class LinuxFile
@@ -18,8 +18,7 @@ internal static partial class LinuxFile
     private static readonly int[] Unreadable = [5, 74, 117, 121];
 
     /// <summary>True when the disk or the user's quota is full.</summary>
-    public static bool IsFull(IOException fault) =>
-        fault is DatabaseException { IsDiskFull: true } || fault.HResult is NoSpace or QuotaUsedUp;
+    public static bool IsFull(IOException fault) => fault.HResult is NoSpace or QuotaUsedUp;
 
     /// <summary>Whether the error means that stored data is unreadable, probably permanently.</summary>
     public static bool IsUnreadable(IOException fault) => Unreadable.Contains(fault.HResult);

@@ -1,6 +1,6 @@
 using SQLitePCL;
 
-namespace Weir.Node.Deliver.Spool;
+namespace Weir.Node.OperatingSystem.Sqlite;
 
 /// <summary>One connection and the statements prepared on it. Used by one thread at a time.</summary>
 internal sealed class SqliteDatabase : IDisposable

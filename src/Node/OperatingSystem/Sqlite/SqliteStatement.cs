@@ -1,6 +1,6 @@
 using SQLitePCL;
 
-namespace Weir.Node.Deliver.Spool;
+namespace Weir.Node.OperatingSystem.Sqlite;
 
 /// <summary>A prepared statement: bind, step, read, reset, and use it again.</summary>
 internal sealed class SqliteStatement(SqliteDatabase database, sqlite3_stmt statement) : IDisposable

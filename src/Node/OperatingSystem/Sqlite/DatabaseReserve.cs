@@ -1,6 +1,7 @@
 using Microsoft.Win32.SafeHandles;
+using Weir.Node.OperatingSystem.Linux;
 
-namespace Weir.Node.Deliver.Spool;
+namespace Weir.Node.OperatingSystem.Sqlite;
 
 /// <summary>Disk space that a database reserves before it needs it: at the end of its file, and in its log.</summary>
 /// <remarks>

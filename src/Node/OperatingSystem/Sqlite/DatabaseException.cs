@@ -1,6 +1,7 @@
 using SQLitePCL;
+using Weir.Node.OperatingSystem.Linux;
 
-namespace Weir.Node.Deliver.Spool;
+namespace Weir.Node.OperatingSystem.Sqlite;
 
 /// <summary>An SQLite call failed because of a disk error, a damaged file or a bug.</summary>
 public sealed class DatabaseException(int code, string message) : IOException(message)
@@ -23,6 +24,10 @@ public sealed class DatabaseException(int code, string message) : IOException(me
 
     /// <summary>Whether the disk failed to read stored data.</summary>
     public bool IsUnreadable => Code is raw.SQLITE_IOERR_READ or CorruptFileSystem;
+
+    /// <summary>Whether a call to SQLite or to the file system failed because the disk or the quota is full.</summary>
+    internal static bool IsFull(IOException fault) =>
+        fault is DatabaseException { IsDiskFull: true } || LinuxFile.IsFull(fault);
 
     /// <summary>Creates an exception for corruption that SQLite itself does not detect.</summary>
     internal static DatabaseException CreateDamage(string message) => new(raw.SQLITE_CORRUPT, message);
