@@ -1,4 +1,5 @@
 using SQLitePCL;
+using Weir.Node.Migrations;
 using Weir.Node.OperatingSystem.Sqlite;
 
 namespace Weir.Node.Deliver.Spool;
@@ -9,65 +10,7 @@ internal static class SpoolSchema
 {
     public const string FileName = "spool.db";
 
-    // Migration: fragments that the disk lost become dead letters, so that they are shown, counted and discarded in the
-    // same way.
-    private const string LostBecomeLetters =
-        """
-        INSERT INTO dead_letters
-        SELECT NULL, destination, '', tenant, 0, at, reason, 0, 'the disk lost fragment ' || fragment,
-            0, entries, 0, 0, 0, x''
-        FROM lost_fragments ORDER BY rowid;
-        DROP TABLE lost_fragments;
-        """;
-
-    // Migration: layout 1 stored a file position per inode, without the times and the state of later layouts. The
-    // fields of a context are separated by spaces. a, b and c are the lengths of the second, third and fourth fields:
-    // device, inode and birth time.
-    private const string FilesGetSequences =
-        """
-        UPDATE positions SET
-            key = substr(positions.key, 1, length(positions.key) - a - b) || '@0@'
-                || substr(context, 3 + a + b + c, instr(substr(context, 3 + a + b + c), ' ') - 1),
-            context = '2 ' || substr(context, 3) || ' 0 open'
-        FROM (SELECT component AS of, key AS former, a, b, instr(substr(context, 3 + a + b), ' ') AS c
-              FROM (SELECT *, instr(substr(context, 3 + a), ' ') AS b
-                    FROM (SELECT *, instr(substr(context, 3), ' ') AS a FROM positions
-                          WHERE component LIKE 'loki.source.file.%' AND context LIKE '1 %')))
-        WHERE component = of AND key = former;
-        """;
-
-    private const string LedgerTables =
-        """
-        CREATE TABLE accounts (
-            id INTEGER PRIMARY KEY AUTOINCREMENT, hour INTEGER NOT NULL, source TEXT NOT NULL, UNIQUE (hour, source));
-        CREATE TABLE ledger (
-            account INTEGER NOT NULL, destination TEXT NOT NULL, tenant TEXT NOT NULL, outcome TEXT NOT NULL,
-            lines INTEGER NOT NULL, bytes INTEGER NOT NULL,
-            PRIMARY KEY (account, destination, tenant, outcome)) WITHOUT ROWID;
-        """;
-
-    // Migration: rows that were stored before the ledger existed get account 0, which means no account.
-    private const string LedgerBegins =
-        $"""
-        {LedgerTables}
-        ALTER TABLE fragments ADD COLUMN account INTEGER NOT NULL DEFAULT 0;
-        ALTER TABLE fragments ADD COLUMN line_bytes INTEGER NOT NULL DEFAULT 0;
-        ALTER TABLE dead_letters ADD COLUMN account INTEGER NOT NULL DEFAULT 0;
-        """;
-
-    private const string StreamTables =
-        """
-        CREATE TABLE streams (
-            id INTEGER PRIMARY KEY AUTOINCREMENT, destination TEXT NOT NULL, tenant TEXT NOT NULL, labels TEXT NOT NULL,
-            UNIQUE (destination, tenant, labels));
-        CREATE TABLE stream_hours (
-            hour INTEGER NOT NULL, stream INTEGER NOT NULL, entries INTEGER NOT NULL, hash INTEGER NOT NULL,
-            PRIMARY KEY (hour, stream)) WITHOUT ROWID;
-        CREATE TABLE stream_changes (id INTEGER PRIMARY KEY, counts BLOB NOT NULL);
-        """;
-
-    public static readonly DatabaseLayout Layout =
-        new("the spool", LostBecomeLetters + FilesGetSequences, LedgerBegins, StreamTables);
+    public static readonly DatabaseLayout Layout = new("the spool", SpoolLayouts.Steps);
 
     /// <summary>Marks the file as a spool's index, in <c>PRAGMA application_id</c>: "WEIR".</summary>
     public const int ApplicationId = 0x57454952;
@@ -104,7 +47,20 @@ internal static class SpoolSchema
             uncompressed_length INTEGER NOT NULL, entries INTEGER NOT NULL, line_bytes INTEGER NOT NULL,
             timestamp_min INTEGER NOT NULL, timestamp_max INTEGER NOT NULL, body BLOB NOT NULL,
             account INTEGER NOT NULL);
-        """ + LedgerTables + StreamTables;
+        CREATE TABLE accounts (
+            id INTEGER PRIMARY KEY AUTOINCREMENT, hour INTEGER NOT NULL, source TEXT NOT NULL, UNIQUE (hour, source));
+        CREATE TABLE ledger (
+            account INTEGER NOT NULL, destination TEXT NOT NULL, tenant TEXT NOT NULL, outcome TEXT NOT NULL,
+            lines INTEGER NOT NULL, bytes INTEGER NOT NULL,
+            PRIMARY KEY (account, destination, tenant, outcome)) WITHOUT ROWID;
+        CREATE TABLE streams (
+            id INTEGER PRIMARY KEY AUTOINCREMENT, destination TEXT NOT NULL, tenant TEXT NOT NULL, labels TEXT NOT NULL,
+            UNIQUE (destination, tenant, labels));
+        CREATE TABLE stream_hours (
+            hour INTEGER NOT NULL, stream INTEGER NOT NULL, entries INTEGER NOT NULL, hash INTEGER NOT NULL,
+            PRIMARY KEY (hour, stream)) WITHOUT ROWID;
+        CREATE TABLE stream_changes (id INTEGER PRIMARY KEY, counts BLOB NOT NULL);
+        """;
 
     // Each query finds rows that no valid index has. The first two never return a row, but fail if a table is missing.
     private static readonly string[] Rules =

@@ -1,0 +1,68 @@
+namespace Weir.Node.Migrations;
+
+/// <summary>The steps that upgrade the spool's index, <c>spool.db</c>, from each earlier layout. They run in one
+/// transaction when the spool is opened.</summary>
+/// <remarks>To add a layout, append a step here, and make the same change to the tables of a new file in
+/// <c>SpoolSchema</c>. A released step never changes, so it shares no text with those tables.</remarks>
+/// <seealso href="docs/formats/spool.md"/>
+internal static class SpoolLayouts
+{
+    // Fragments that the disk lost become dead letters, so that they are shown, counted and discarded in the same way.
+    private const string LostBecomeLetters =
+        """
+        INSERT INTO dead_letters
+        SELECT NULL, destination, '', tenant, 0, at, reason, 0, 'the disk lost fragment ' || fragment,
+            0, entries, 0, 0, 0, x''
+        FROM lost_fragments ORDER BY rowid;
+        DROP TABLE lost_fragments;
+        """;
+
+    // Layout 1 stored a file position per inode, without the times and the state of later layouts. The fields of a
+    // context are separated by spaces. a, b and c are the lengths of the second, third and fourth fields: device, inode
+    // and birth time.
+    private const string FilesGetSequences =
+        """
+        UPDATE positions SET
+            key = substr(positions.key, 1, length(positions.key) - a - b) || '@0@'
+                || substr(context, 3 + a + b + c, instr(substr(context, 3 + a + b + c), ' ') - 1),
+            context = '2 ' || substr(context, 3) || ' 0 open'
+        FROM (SELECT component AS of, key AS former, a, b, instr(substr(context, 3 + a + b), ' ') AS c
+              FROM (SELECT *, instr(substr(context, 3 + a), ' ') AS b
+                    FROM (SELECT *, instr(substr(context, 3), ' ') AS a FROM positions
+                          WHERE component LIKE 'loki.source.file.%' AND context LIKE '1 %')))
+        WHERE component = of AND key = former;
+        """;
+
+    // Rows that were stored before the ledger existed get account 0, which means no account.
+    private const string LedgerBegins =
+        """
+        CREATE TABLE accounts (
+            id INTEGER PRIMARY KEY AUTOINCREMENT, hour INTEGER NOT NULL, source TEXT NOT NULL, UNIQUE (hour, source));
+        CREATE TABLE ledger (
+            account INTEGER NOT NULL, destination TEXT NOT NULL, tenant TEXT NOT NULL, outcome TEXT NOT NULL,
+            lines INTEGER NOT NULL, bytes INTEGER NOT NULL,
+            PRIMARY KEY (account, destination, tenant, outcome)) WITHOUT ROWID;
+        ALTER TABLE fragments ADD COLUMN account INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE fragments ADD COLUMN line_bytes INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE dead_letters ADD COLUMN account INTEGER NOT NULL DEFAULT 0;
+        """;
+
+    private const string StreamCountsBegin =
+        """
+        CREATE TABLE streams (
+            id INTEGER PRIMARY KEY AUTOINCREMENT, destination TEXT NOT NULL, tenant TEXT NOT NULL, labels TEXT NOT NULL,
+            UNIQUE (destination, tenant, labels));
+        CREATE TABLE stream_hours (
+            hour INTEGER NOT NULL, stream INTEGER NOT NULL, entries INTEGER NOT NULL, hash INTEGER NOT NULL,
+            PRIMARY KEY (hour, stream)) WITHOUT ROWID;
+        CREATE TABLE stream_changes (id INTEGER PRIMARY KEY, counts BLOB NOT NULL);
+        """;
+
+    /// <summary>The first step upgrades layout 1 to 2, the second 2 to 3, and so on.</summary>
+    public static readonly string[] Steps =
+    [
+        LostBecomeLetters + FilesGetSequences,
+        LedgerBegins,
+        StreamCountsBegin,
+    ];
+}
