@@ -104,7 +104,7 @@ internal sealed class ShardLane(
         _more.Set();
     }
 
-    public async ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
+    public async ValueTask<SendHistory> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         while (true)
         {
@@ -115,8 +115,8 @@ internal sealed class ShardLane(
                 if (wait == TimeSpan.Zero)
                 {
                     Take(taken, limit.LineBytes);
-                    if (taken.Count > 0) return _taken[taken[0].Id].IsInDoubt;
-                    continue;
+                    if (taken.Count == 0) continue;
+                    return _taken[taken[0].Id].IsInDoubt ? SendHistory.InDoubt : SendHistory.Unsent;
                 }
             }
 
@@ -156,7 +156,7 @@ internal sealed class ShardLane(
         }
     }
 
-    public void Release()
+    public void Unload()
     {
         // Nothing to do: the shard's owner notices the lack of progress, and parks the lane.
     }

@@ -37,6 +37,7 @@ internal sealed class OfferForwarder : LaneRunner
     private readonly OutcomeBook _book;
     private readonly LaneCall _call;
     private readonly LaneOffer _offer;
+    private readonly LateLineRule _late;
     private string? _owner; // the address of the writer that owns the lane
     private TimeSpan _delay; // the pause before the next attempt
     private int _proposalBytes; // reserved in Uplink.Proposals until the writer answers
@@ -58,6 +59,7 @@ internal sealed class OfferForwarder : LaneRunner
         _book = new OutcomeBook(lane, context);
         _call = new LaneCall(route.Calls.Offer, route.Addresses, context.Time);
         _offer = new LaneOffer(lane, InFlight, route, context.Time);
+        _late = new LateLineRule(context.Time);
     }
 
     public override LaneStatus Status => _lane.Refusals.AddTo(base.Status);
@@ -71,7 +73,7 @@ internal sealed class OfferForwarder : LaneRunner
     {
         ReleaseProposal();
         _route.Addresses.NoteWorking(address);
-        if (message.Waits || message.Heartbeat) _lane.Release();
+        if (message.Waits || message.Heartbeat) _lane.Unload();
         if (message.PushTimeoutMs > 0) _offer.NotePushTimeout(TimeSpan.FromMilliseconds(message.PushTimeoutMs));
         if (message.Demands)
         {
@@ -264,10 +266,8 @@ internal sealed class OfferForwarder : LaneRunner
         var offerBytes = _route.Calls.Uplink.OfferBytes;
         var fitting = offerBytes * SumLineBytes(last) / last.Fragments.Sum(fragment => fragment.Length);
         var lineBytesMax = message.HasRoom ? OfferLimits.RoomyLineBytesMax : OfferLimits.LineBytesMax;
-        return new TakeLimit((int)Math.Clamp(fitting, OfferLimits.LineBytesMax, lineBytesMax))
-        {
-            LateAfter = message.CatchUpBytes > 0 ? LokiLimits.LateAfter : null,
-            CatchUpBytes = (int)Math.Min(fitting, Math.Min(message.CatchUpBytes, TakeLimit.CatchUpBytesMax)),
-        };
+        return _late.CreateLimit(
+            (int)Math.Clamp(fitting, OfferLimits.LineBytesMax, lineBytesMax),
+            message.CatchUpBytes > 0 ? LokiLimits.LateAfter : null, Math.Min(fitting, message.CatchUpBytes));
     }
 }

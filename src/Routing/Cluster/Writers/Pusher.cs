@@ -135,7 +135,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         interruption.Cancel();
     }
 
-    public ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
+    public ValueTask<SendHistory> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         lock (_slot.Gate)
         {
@@ -154,7 +154,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
                 _taken[fragment] = offer;
             }
 
-            return ValueTask.FromResult(isInDoubt);
+            return ValueTask.FromResult(isInDoubt ? SendHistory.InDoubt : SendHistory.Unsent);
         }
     }
 
@@ -296,7 +296,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         }
     }
 
-    public void Release() => _slot.Stall(_writer.Status, _writer.UntilNextAttempt);
+    public void Unload() => _slot.Stall(_writer.Status, _writer.UntilNextAttempt);
 
     public (long Fragments, long Bytes, TimeSpan OldestAge) Backlog()
     {
@@ -339,14 +339,14 @@ internal sealed class Pusher : ILaneQueue, IPushGate
         if (isInterrupted) Interrupt();
     }
 
-    /// <summary>Lets a push exceed the batch size by one more fragment, if that fragment has old lines (see
-    /// <see cref="TakeLimit.LateAfter"/>), and reserves memory for it. The fragment's host must be able to store the
+    /// <summary>Lets a push exceed the batch size by one more fragment, if that fragment has late lines (see
+    /// <see cref="TakeLimit.CatchUp"/>), and reserves memory for it. The fragment's host must be able to store the
     /// progress of a push, or a stop would have to wait for the whole large push.</summary>
     private bool TryExtend(Offer offer, Fragment fragment, TakeLimit limit)
     {
         var bytes = fragment.Facts.UncompressedLength;
         var fits = (long)limit.LineBytes + _catchUpBytes + bytes <= limit.CatchUpBytes;
-        if (!fits || !offer.Proposal.KeepsProgress || !limit.IsLate(fragment, _context.Time.GetUtcNow())) return false;
+        if (!fits || !offer.Proposal.KeepsProgress || !limit.IsCatchUp(fragment)) return false;
         if (!_context.Budget.TryReserveCatchUp(bytes)) return false;
         _catchUpBytes += bytes;
         return true;

@@ -79,7 +79,7 @@ internal sealed class Slot
         && OffersInHand < WriterLimits.PushesMax - 1 && _flowing.IsMostlyFree;
 
     /// <summary>How many uncompressed bytes a host may put into its next offer if its lines are old (see
-    /// <see cref="TakeLimit.LateAfter"/>), so that it catches up with fewer requests. 0 if only the usual limit
+    /// <see cref="TakeLimit.CatchUp"/>), so that it catches up with fewer requests. 0 if only the usual limit
     /// applies.</summary>
     public int CatchUpBytes =>
         FragmentKinds.Of(Key.Destination) == FragmentKind.LokiPush && Endpoint.ProvesPushes && _flowing.IsMostlyFree

@@ -1,11 +1,9 @@
-using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing;
 using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Pushing.Sending;
-using Weir.Routing.Delivery.Pushing.SetAside;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
@@ -29,14 +27,14 @@ namespace Weir.Routing.Delivery.Backlogs;
 internal sealed class LaneSet(
     ISpool spool, Committer committer, PushingContext context, FragmentRoute? fleet, Random random)
 {
-    private static readonly EndpointRoute[] Placeholders =
+    /// <summary>The routes of the lanes whose fragments have no endpoint yet.</summary>
+    public static readonly EndpointRoute[] Placeholders =
     [
         .. Carrier.Placeholders.Concat([LaneKey.Unrouted, RecordRouter.NoBackend])
             .Select(name => new EndpointRoute(name, _ => TenantRule.Hold, default)),
     ];
 
-    private readonly TenantGates _tenants = new(context.Time);
-    private readonly SetAsideLanes _aside = new(spool, committer, context.Encoders);
+    private readonly RunnerFactory _runners = new(spool, committer, context, fleet, random);
     private readonly OvertakenMarks _overtaken = new(spool.PositionsAtOpen, committer);
     private readonly Window _window = new();
     // An empty memory budget, for lanes that wait for long and would otherwise use up the shared window.
@@ -54,7 +52,7 @@ internal sealed class LaneSet(
 
     public StaleLanes Stale { get; } = new(spool);
 
-    public DiscardMarks Discards { get; } = new(spool.PositionsAtOpen, committer);
+    public DiscardMarks Discards => _runners.Discards;
 
     public ProgressStore Progress { get; } = new(spool, committer, context.Time);
 
@@ -78,6 +76,11 @@ internal sealed class LaneSet(
             if (!_destinations.TryGetValue(destination, out var own)) return [];
             return fleet is null || own.Settings.IsLocal ? own.Routes : fleet.GetRoutes(destination);
         }
+    }
+
+    public List<string> ListDestinations()
+    {
+        lock (_gate) return [.. _destinations.Keys];
     }
 
     public List<LaneKey> ListAll()
@@ -122,79 +125,30 @@ internal sealed class LaneSet(
     /// <summary>Measures the room that the lanes have in the spool.</summary>
     public SpoolRoom MeasureRoom() => new(spool.Usage, context.Events.HeldSources.HasUnpausable);
 
-    /// <summary>Captures the backlogged lanes of the destinations in which an endpoint has a limit.</summary>
-    /// <returns>The lanes, and the lowest <c>max_bytes</c> of all endpoints.</returns>
-    public (List<LaneSnapshot> Lanes, long LimitMin) CaptureLimited()
+    /// <summary>Captures the backlogged lanes of a destination's endpoint.</summary>
+    public List<LaneSnapshot> Capture(string destination, EndpointRoute route)
     {
-        var (found, limitMin) = (new List<LaneSnapshot>(), long.MaxValue);
         lock (_gate)
         {
-            foreach (var id in _destinations.Keys)
-            {
-                var routes = GetRoutes(id);
-                if (routes.All(route => route.Limit == default)) continue;
-                foreach (var route in routes)
-                {
-                    if (route.Limit.BytesMax > 0) limitMin = Math.Min(limitMin, route.Limit.BytesMax);
-                    found.AddRange(_lanes.Values
-                        .Where(lane => lane.Key.Destination == id && lane.Key.Endpoint == route.Name && !lane.IsEmpty)
-                        .Select(lane => Capture(lane, route)));
-                }
-            }
+            return
+            [
+                .. _lanes.Values
+                    .Where(lane => lane.Key.Destination == destination && lane.Key.Endpoint == route.Name)
+                    .Where(lane => !lane.IsEmpty).Select(lane => Capture(lane, route)),
+            ];
         }
-
-        return (found, limitMin);
     }
 
-    /// <summary>Whether a lane of the destination has a backlog and makes progress.</summary>
-    public bool IsDraining(string destination)
+    /// <summary>Reads the selected lanes that have a backlog.</summary>
+    public List<LaneReading> Read(Func<LaneKey, bool> which)
     {
-        lock (_gate)
-        {
-            // A lane that waits for older fragments of other lanes counts as making progress only if each of those
-            // lanes makes progress or is empty.
-            return _lanes.Values.Any(lane => lane.Key.Destination == destination && Moves(lane) && (!lane.IsAtBarrier
-                || lane.Group.ListAhead(lane.Key.Partition).All(one => Moves(one) || one.IsEmpty)));
-        }
-
-        bool Moves(Lane lane) => FindRunner(lane.Key)?.IsDraining == true;
+        lock (_gate) return Read(_lanes.Values.Where(lane => which(lane.Key)));
     }
 
-    /// <summary>Measures the bytes of lines in a tenant's shared lanes, at the endpoint that has the most. An endpoint
-    /// that has failed or is paused does not count while another works.</summary>
-    public long MeasureShared(string destination, string tenant)
+    /// <summary>Reads the lanes of one endpoint and tenant that have a backlog, without a search.</summary>
+    public List<LaneReading> ReadGroup(LaneKey lane)
     {
-        long? working = null;
-        var failed = 0L;
-        lock (_gate)
-        {
-            var routes = GetRoutes(destination);
-            foreach (var route in routes.Count > 0 ? routes : Placeholders)
-            {
-                var rule = route.GetRule(tenant);
-                if (rule == TenantRule.Skip) continue;
-                var all = _groups.GetValueOrDefault(new(destination, route.Name, tenant, 0))?.Lanes ?? [];
-                var shared = Array.FindAll(all, lane => lane.Key.Side == 0 && !lane.Key.IsSetAside && !lane.IsEmpty);
-                var bytes = shared.Sum(lane => lane.LineBytes);
-                if (rule == TenantRule.Send && shared.All(IsWorking)) working = Math.Max(working ?? 0, bytes);
-                else failed = Math.Max(failed, bytes);
-            }
-        }
-
-        return working ?? failed;
-    }
-
-    /// <returns>The age of the oldest fragment in a side lane of any endpoint; null if there is none.</returns>
-    public TimeSpan? FindSideAge(string destination, string tenant, int side)
-    {
-        lock (_gate)
-        {
-            if (Stale.NeedsReload) return TimeSpan.MaxValue; // the spool may have fragments that the lanes lack
-            return _lanes.Values
-                .Where(lane => lane.Key.Side == side && lane.Key.Tenant == tenant
-                    && lane.Key.Destination == destination && !lane.IsEmpty)
-                .Max(lane => (TimeSpan?)lane.Backlog().OldestAge);
-        }
+        lock (_gate) return Read(_groups.GetValueOrDefault(lane.Whole)?.Lanes ?? []);
     }
 
     /// <summary>Sets the endpoints of a fragment that is about to be stored.</summary>
@@ -225,7 +179,7 @@ internal sealed class LaneSet(
                 if (!_lanes.TryGetValue(key, out var lane)) EnsureRunner(lane = Create(key));
                 if (isInDoubt) lane.NoteBegun(fragment.Id);
                 lane.Add(fragment);
-                _aside.Track(lane);
+                _runners.SetAside.Track(lane);
             }
         }
     }
@@ -245,7 +199,7 @@ internal sealed class LaneSet(
                 var lane = _lanes.GetValueOrDefault(backlog.Lane) ?? Create(backlog.Lane);
                 if (getOvertakenTo is not null) _overtaken.Raise(lane.Key, getOvertakenTo(backlog));
                 lane.TakeOver(backlog);
-                _aside.Track(lane);
+                _runners.SetAside.Track(lane);
             }
 
             foreach (var key in reset)
@@ -273,7 +227,7 @@ internal sealed class LaneSet(
     /// <summary>Stops the runners of some lanes, and waits until they have ended.</summary>
     public ValueTask StopAsync(Func<LaneKey, bool> which) => StopRunnersAsync((lane, _) => which(lane));
 
-    /// <summary>Stops each lane writer whose lane must now be forwarded to the fleet, and each forwarder whose lane no
+    /// <summary>Stops each lane pusher whose lane must now be forwarded to the fleet, and each forwarder whose lane no
     /// longer is.</summary>
     public ValueTask StopMisroutedAsync() => StopRunnersAsync((lane, runner) =>
         runner is not (LaneDiscarder or LaneMover) && fleet!.Forwards(lane) != (runner.Endpoint is null));
@@ -291,7 +245,7 @@ internal sealed class LaneSet(
         foreach (var mover in runners.OfType<LaneMover>()) mover.Follow(settings);
         // Remove the tenant gates and metrics of removed backends. These are often pods, so they would pile up.
         var gone = before.Endpoints.Where(one => settings.EndpointOf(one.Name) is null).ToList();
-        foreach (var backend in gone) _tenants.Remove(id, backend.Name);
+        foreach (var backend in gone) _runners.Tenants.Remove(id, backend.Name);
         context.Events.Metrics.RemoveSeries("component_id", "host", gone.Select(one => (id, one.Host)).ToHashSet());
     }
 
@@ -362,8 +316,7 @@ internal sealed class LaneSet(
         {
             Discards.Remove(mark => !_lanes.TryGetValue(mark.Lane, out var lane) || lane.SettledTo >= mark.LastId);
             _overtaken.Keep(_lanes.Keys);
-            // Forget the progress of empty lanes. Their fragments were moved, or delivered by a release that ignores
-            // progress records.
+            // Forget the progress of empty lanes. Their fragments were moved or discarded.
             foreach (var key in Progress.ListLanes())
                 if (_lanes.GetValueOrDefault(key)?.IsEmpty != false) Progress.Forget(key, long.MaxValue);
             expired = [.. _lanes.Values.Where(lane => lane.IdleFor >= idle).Select(lane => lane.Key)];
@@ -405,7 +358,7 @@ internal sealed class LaneSet(
     {
         (string, string)[] tenants = [.. removed.Select(key => (key.Destination, key.Tenant))];
         context.Events.Lanes.Remove(tenants);
-        _tenants.Lanes.Remove(tenants);
+        _runners.Tenants.Lanes.Remove(tenants);
     }
 
     // The methods below require the lock.
@@ -435,18 +388,26 @@ internal sealed class LaneSet(
     private bool IsRunning(Lane lane) =>
         !lane.IsEmpty && !lane.IsAtBarrier && FindRunner(lane.Key) is { MayBePaused: false };
 
-    private bool IsWorking(Lane lane) =>
-        FindRunner(lane.Key)?.Status.State is LaneState.Idle or LaneState.Sending or LaneState.Throttled;
+    private List<LaneReading> Read(IEnumerable<Lane> lanes) =>
+    [
+        .. lanes.Where(lane => !lane.IsEmpty).Select(lane => new LaneReading(
+            lane.Key, lane.LineBytes, lane.Backlog().OldestAge, lane.IsAtBarrier, FindRunner(lane.Key))),
+    ];
 
-    private LaneStatus GetStatus(Lane lane) => _aside.Describe(FindRunner(lane.Key)?.Status ?? Stale.Describe(lane)
-        ?? (lane.Key.Endpoint != LaneKey.Unrouted ? lane.StatusAsOrphan
-            : lane.StatusAsOrphan.With(LaneFaults.Unrouted.Create()) with { State = LaneState.Misconfigured }))
-        with { BacklogEntries = lane.Entries };
+    private LaneStatus GetStatus(Lane lane)
+    {
+        var status = FindRunner(lane.Key)?.Status ?? Stale.Describe(lane) ?? DescribeWithoutRunner(lane);
+        return _runners.SetAside.Describe(status) with { BacklogEntries = lane.Entries };
+    }
+
+    private static LaneStatus DescribeWithoutRunner(Lane lane) => lane.Key.Endpoint == LaneKey.Unrouted
+        ? lane.StatusAsOrphan.With(LaneFaults.Unrouted.Create()) with { State = LaneState.Misconfigured }
+        : lane.StatusAsOrphan;
 
     private Lane Create(LaneKey key)
     {
         context.Events.Lanes.Add(key.Destination, key.Tenant);
-        _tenants.Lanes.Add(key.Destination, key.Tenant);
+        _runners.Tenants.Lanes.Add(key.Destination, key.Tenant);
         var window = key.Endpoint is LaneKey.Decision or LaneKey.Unrouted || key.IsSetAside ? _noWindow : _window;
         if (!_groups.TryGetValue(key.Whole, out var group)) _groups[key.Whole] = group = new LaneGroup();
         var lane = new Lane(key, spool, committer, window, context.Time)
@@ -469,26 +430,9 @@ internal sealed class LaneSet(
     {
         if (_areStartsSuspended || _running.ContainsKey(lane.Key) || Stale.Contains(lane.Key)
             || !_destinations.TryGetValue(lane.Key.Destination, out var destination)
-            || CreateRunner(lane, destination.Settings) is not { } runner) return;
+            || _runners.Create(lane, destination.Settings) is not { } runner) return;
         Start(lane, runner);
         _loggedOrphans.Remove(lane.Key);
-    }
-
-    /// <returns>Null if the lane's endpoint is not configured, unless the fleet forwards the lane or a load balancer
-    /// moves it to other backends.</returns>
-    private LaneRunner? CreateRunner(Lane lane, DestinationSettings settings)
-    {
-        var seeded = new Random(random.Next());
-        var endpoint = settings.EndpointOf(lane.Key.Endpoint);
-        if (settings.Router is not null && endpoint is null)
-            return new LaneMover(lane, settings, context, _tenants, seeded);
-        ILaneQueue queue = !lane.Key.IsUnassigned
-            && FragmentKinds.Of(lane.Key.Destination) is FragmentKind.LokiPush or FragmentKind.RemoteWrite
-            ? new SetAsideQueue(lane, _aside, Discards, context.Time) : lane;
-        if (fleet is not null && fleet.Forwards(lane.Key)) return fleet.CreateForwarder(queue, context, seeded);
-        // A node in a fleet also pushes directly, for fragments that it stored before it joined.
-        return endpoint is null ? null : LanePusher.Create(
-            queue, endpoint, context, _tenants.Of(lane.Key with { Endpoint = endpoint.Name }, endpoint), seeded);
     }
 
     /// <summary>Starts a lane's runner. It first waits until the lanes under its endpoint's former names are

@@ -18,6 +18,14 @@ internal sealed record SourceBacklog(string Source, long Bytes, TimeSpan Age)
     public TimeSpan InputTime { get; init; } = Age;
 }
 
+internal enum SendHistory
+{
+    Unsent,
+
+    /// <summary>An earlier push of the fragments may have reached the endpoint.</summary>
+    InDoubt,
+}
+
 /// <summary>The queue of one endpoint and tenant, as its writer sees it. It is filled from the spool of this node or
 /// from a shard of the cluster.</summary>
 /// <remarks>A queue has one writer. Each fragment that is taken is acknowledged or given back exactly once.</remarks>
@@ -46,9 +54,8 @@ internal interface ILaneQueue
 
     /// <summary>Waits for fragments, then takes as many as the limit allows.</summary>
     /// <param name="taken">An empty list that receives the fragments.</param>
-    /// <returns>Whether an earlier push of these fragments may have reached the endpoint. The result applies to all of
-    /// them.</returns>
-    ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel);
+    /// <returns>The history that all taken fragments share.</returns>
+    ValueTask<SendHistory> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel);
 
     /// <summary>Removes fragments that were delivered or became <paramref name="letters"/>. The letters are stored
     /// first. Never waits.</summary>
@@ -96,7 +103,7 @@ internal interface ILaneQueue
 
     /// <summary>Frees the memory of waiting fragments for other lanes. Call it when the endpoint accepts nothing for a
     /// while.</summary>
-    void Release();
+    void Unload();
 
     (long Fragments, long Bytes, TimeSpan OldestAge) Backlog();
 

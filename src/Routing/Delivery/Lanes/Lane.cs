@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Weir.Protocol.Batches;
-using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
@@ -30,18 +29,9 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     /// second.</summary>
     private const int LargeReadFragmentsMax = 1000;
 
-    /// <summary>A fragment with old lines that has at least this many bytes of lines probably comes from existing files
-    /// that are being read for the first time.</summary>
-    private const int BulkLineBytes = 64 * 1024;
-
-    /// <summary>How long the runner waits before it takes old lines from files that are being read for the first time.
-    /// Lines from the other files can arrive meanwhile, so that the lines of a stream are sorted together.</summary>
-    private static readonly TimeSpan GatherTime = TimeSpan.FromSeconds(1.5);
-
-    private static readonly TimeSpan GatherAgainAfter = TimeSpan.FromSeconds(30);
-
     private readonly Lock _gate = new();
     private readonly Queue<Fragment> _ready = new();
+    private readonly BacklogCounts _counts = new();
     private readonly AgeMarks _ages = new(time);
     private readonly EarlyRate? _rate = key.Side > 0 ? new(time) : null;
     private readonly Signal _more = new();
@@ -49,13 +39,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private SpilledStreams _spilled = new();
     private LaneCursors _cursors = new();
     private long _droppedEntries;
-    private long _fragments;
-    private long _bytes;
-    private long _entries;
     private long _addedBytes;
-    private long _lineBytes; // too low after a restart, because the spool lists only compressed sizes
     private long _settledTo;
-    private long? _lateAt; // when the runner last took late fragments
     private volatile bool _isAtBarrier;
     private bool _hasLargeRead; // holds a large-read permit, until the read's last fragment is released
     private long _usedAt = time.GetTimestamp();
@@ -94,7 +79,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         get
         {
-            lock (_gate) return _fragments == 0 ? long.MaxValue : _settledTo;
+            lock (_gate) return _counts.IsEmpty ? long.MaxValue : _settledTo;
         }
     }
 
@@ -112,7 +97,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         get
         {
-            lock (_gate) return _fragments == 0 ? 0 : Math.Max(_lineBytes, _bytes);
+            lock (_gate) return _counts.LineBytes;
         }
     }
 
@@ -121,7 +106,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         get
         {
-            lock (_gate) return _fragments == 0 ? 0 : Math.Max(_entries, 0);
+            lock (_gate) return _counts.Entries;
         }
     }
 
@@ -131,7 +116,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         get
         {
-            lock (_gate) return _fragments == 0;
+            lock (_gate) return _counts.IsEmpty;
         }
     }
 
@@ -140,7 +125,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         get
         {
-            lock (_gate) return _fragments > 0 && _cursors.LastId > _cursors.DropAfter;
+            lock (_gate) return !_counts.IsEmpty && _cursors.LastId > _cursors.DropAfter;
         }
     }
 
@@ -162,7 +147,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         get
         {
-            lock (_gate) return _fragments > 0 ? TimeSpan.Zero : time.GetElapsedTime(_usedAt);
+            lock (_gate) return _counts.IsEmpty ? time.GetElapsedTime(_usedAt) : TimeSpan.Zero;
         }
     }
 
@@ -177,14 +162,11 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             {
                 _cursors.Restore(backlog.FirstId, backlog.BegunTo);
                 _settledTo = backlog.FirstId - 1;
-                _lineBytes = 0;
                 _ages.AddStored(backlog.FirstId, backlog.OldestAt, backlog.InputTime);
             }
 
             _cursors.AddSpilled(backlog.LastId);
-            _fragments = backlog.Fragments;
-            _bytes = backlog.Bytes;
-            _entries = backlog.Entries;
+            _counts.Restore(backlog);
             _empty.Lower();
         }
 
@@ -198,8 +180,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         {
             Spill();
             _ages.Clear();
-            _fragments = 0;
-            _bytes = 0;
+            _counts.Clear();
             _cursors = new LaneCursors();
             _spilled = new SpilledStreams();
             _empty.Raise();
@@ -212,24 +193,19 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         lock (_gate)
         {
             if (fragment.Id <= _cursors.LastId) return; // TakeOver has counted it already
-            if (_fragments == 0)
+            if (_counts.IsEmpty)
             {
                 _ages.Clear();
                 _empty.Lower();
                 _rate?.Clear();
                 _droppedEntries = 0;
-                _entries = 0;
-                _lineBytes = 0;
                 _settledTo = fragment.Id - 1;
             }
 
             _usedAt = time.GetTimestamp();
             _ages.Add(fragment.Id);
-            _fragments++;
-            _entries += fragment.Facts.Entries;
-            _bytes += fragment.Body.Length;
+            _counts.Add(fragment);
             _addedBytes += fragment.Body.Length;
-            _lineBytes += fragment.Facts.LineBytes;
             // Behind a fragment that is only in the spool, no other may stay in memory, or it would be sent first.
             var staysInMemory = !_cursors.IsSpilled && window.TryTake(fragment.BytesReserved);
             if (staysInMemory)
@@ -248,17 +224,17 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         _more.Set();
     }
 
-    public async ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
+    public async ValueTask<SendHistory> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         var hasGathered = false;
         while (true)
         {
             var barrier = await PassBarrierAsync(cancel);
-            var late = hasGathered ? null : FindLate(limit);
-            if (late is not null)
+            if (!hasGathered && limit.CatchUp is { } rule && PeekNext() is { } next && rule.AppliesTo(next))
             {
                 hasGathered = true;
-                await GatherAsync(late.Facts, limit, cancel);
+                await rule.GatherAsync(next, cancel);
+                await PreloadAsync(limit.CatchUpBytes, cancel);
                 continue;
             }
 
@@ -276,7 +252,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             if (taken.Count > 0)
             {
                 if (!isInDoubt) spool.NoteSending(key, taken[^1].Id);
-                return isInDoubt;
+                return isInDoubt ? SendHistory.InDoubt : SendHistory.Unsent;
             }
 
             var hasUnloaded = after < until;
@@ -323,25 +299,17 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             foreach (var fragment in fragments)
             {
                 Debug.Assert(fragment.Id > _cursors.AcknowledgedTo, "acknowledged twice or out of order");
-                _fragments = Math.Max(_fragments - 1, 0);
-                _entries -= fragment.Facts.Entries;
-                _bytes = Math.Max(_bytes - fragment.Body.Length, 0);
-                _lineBytes = Math.Max(_lineBytes - fragment.Facts.LineBytes, 0);
+                _counts.Remove(fragment);
                 _settledTo = fragment.Id;
                 _rate?.Add(fragment.Body.Length);
                 _cursors.Acknowledge(fragment.Id);
-                Release(fragment);
+                Free(fragment);
             }
 
             // Reset the counts once the newest fragment is acknowledged. They could otherwise stay above zero, because
             // fragments that the disk has lost are never acknowledged.
-            if (_ready.Count == 0 && _cursors.AcknowledgedTo >= _cursors.LastId)
-            {
-                _fragments = 0;
-                _bytes = 0;
-            }
-
-            if (_fragments == 0) _empty.Raise();
+            if (_ready.Count == 0 && _cursors.AcknowledgedTo >= _cursors.LastId) _counts.Clear();
+            if (_counts.IsEmpty) _empty.Raise();
         }
 
         Group.Settled.Set();
@@ -363,14 +331,11 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         lock (_gate)
         {
             dropped = [.. read.Where(fragment => fragment.Id > _cursors.DropAfter && fragment.Id <= until)];
-            Release();
+            Unload();
             _cursors.Drop(read.Count == 0 ? until : Math.Min(read[^1].Id, until));
             _droppedEntries += dropped.Sum(fragment => fragment.Facts.Entries);
-            _entries -= dropped.Sum(fragment => fragment.Facts.Entries);
-            _fragments = Math.Max(_fragments - dropped.Count, 0);
-            _lineBytes = Math.Max(_lineBytes - dropped.Sum(fragment => (long)fragment.Facts.LineBytes), 0);
-            _bytes = Math.Max(_bytes - dropped.Sum(fragment => fragment.Body.Length), 0);
-            if (_fragments == 0) _empty.Raise();
+            foreach (var fragment in dropped) _counts.Remove(fragment);
+            if (_counts.IsEmpty) _empty.Raise();
         }
 
         const string Outcome = LedgerOutcome.DroppedPrefix + DropReason.BacklogFull;
@@ -396,14 +361,14 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         lock (_gate)
         {
-            foreach (var fragment in fragments) Release(fragment);
+            foreach (var fragment in fragments) Free(fragment);
             Spill();
             EndLargeRead(); // a failed read may still hold the permit
             _cursors.Rewind();
         }
     }
 
-    public void Release()
+    public void Unload()
     {
         lock (_gate)
         {
@@ -417,8 +382,8 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     {
         lock (_gate)
         {
-            if (_fragments == 0) return (0, 0, TimeSpan.Zero);
-            return (_fragments, _bytes, _ages.AgeAfter(_cursors.AcknowledgedTo));
+            if (_counts.IsEmpty) return (0, 0, TimeSpan.Zero);
+            return (_counts.Fragments, _counts.Bytes, _ages.AgeAfter(_cursors.AcknowledgedTo));
         }
     }
 
@@ -466,30 +431,22 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    /// <returns>The next fragment in memory, if it has an entry older than <see cref="TakeLimit.LateAfter"/>; otherwise
-    /// null.</returns>
-    private Fragment? FindLate(TakeLimit limit)
+    private FragmentFacts? PeekNext()
     {
-        lock (_gate) return _ready.TryPeek(out var next) && limit.IsLate(next, time.GetUtcNow()) ? next : null;
+        lock (_gate) return _ready.TryPeek(out var next) ? next.Facts : null;
     }
 
-    /// <summary>Loads more fragments into memory when the next one has old lines, so that the runner can take many of
-    /// them at once.</summary>
-    private async ValueTask GatherAsync(FragmentFacts first, TakeLimit limit, CancellationToken cancel)
+    /// <summary>Loads more fragments from the spool, unless this many uncompressed bytes are in memory.</summary>
+    private async ValueTask PreloadAsync(int bytes, CancellationToken cancel)
     {
-        var spansTime = first.TimestampMax - (double)first.TimestampMin > 60.0 * UnixNanoseconds.PerSecond;
-        var wasQuiet = _lateAt is null || time.GetElapsedTime(_lateAt.Value) > GatherAgainAfter;
-        if (wasQuiet && spansTime && first.LineBytes >= BulkLineBytes) await Task.Delay(GatherTime, time, cancel);
-        _lateAt = time.GetTimestamp();
-
         long after, until;
         lock (_gate)
         {
             var loaded = _ready.Sum(fragment => (long)fragment.Facts.UncompressedLength);
-            if (!_cursors.IsSpilled || loaded >= limit.CatchUpBytes) return;
+            if (!_cursors.IsSpilled || loaded >= bytes) return;
             // In memory, fragments from the spool must precede those that count against the window. So release the
             // queued fragments, and read them from the spool too.
-            Release();
+            Unload();
             after = _cursors.LoadedTo;
             until = _cursors.LastId;
         }
@@ -508,8 +465,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         {
             lineBytes += fragment.Facts.LineBytes;
             bytes += fragment.Facts.UncompressedLength;
-            var fits = lineBytes <= limit.LineBytes
-                || (bytes <= limit.CatchUpBytes && limit.IsLate(fragment, time.GetUtcNow()));
+            var fits = lineBytes <= limit.LineBytes || (bytes <= limit.CatchUpBytes && limit.IsCatchUp(fragment));
             // The first fragment is taken even if it is too large. A push is in doubt as a whole, or not at all.
             if (taken.Count > 0 && (!fits || _cursors.IsInDoubt(fragment.Id) != isInDoubt)) break;
             Debug.Assert(taken.Count == 0 || taken[^1].Id < fragment.Id, "a lane would change the order of its lines");
@@ -552,8 +508,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
             _cursors.FinishLoad(isEmptyRead ? until : Math.Min(read[^1].Id, until));
             if (_ready.Count == before) EndLargeRead();
             if (!isEmptyRead || _cursors.IsSpilled) return;
-            _fragments = 0;
-            _bytes = 0;
+            _counts.Clear();
             _empty.Raise();
         }
 
@@ -562,11 +517,11 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     private void Spill()
     {
-        foreach (var fragment in _ready) Release(fragment);
+        foreach (var fragment in _ready) Free(fragment);
         _ready.Clear();
     }
 
-    private void Release(Fragment fragment)
+    private void Free(Fragment fragment)
     {
         if (_cursors.IsInWindow(fragment.Id)) window.Return(fragment.BytesReserved);
         else if (_cursors.IsLastRead(fragment.Id)) EndLargeRead();

@@ -23,10 +23,10 @@ internal sealed class BackendShare(LaneKey key, List<Fragment> parts, LaneRefusa
     /// <summary>The dead letters for the entries that the backend has rejected.</summary>
     public IReadOnlyList<DeadLetter> Letters { get; private set; } = [];
 
-    public ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
+    public ValueTask<SendHistory> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         taken.AddRange(parts);
-        return ValueTask.FromResult(false);
+        return ValueTask.FromResult(SendHistory.Unsent);
     }
 
     public void Acknowledge(
@@ -42,7 +42,7 @@ internal sealed class BackendShare(LaneKey key, List<Fragment> parts, LaneRefusa
         // Nothing to do: the fragments count as waiting until they are acknowledged.
     }
 
-    public void Release()
+    public void Unload()
     {
         // Nothing to release: the writer has taken all fragments.
     }

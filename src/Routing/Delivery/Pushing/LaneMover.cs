@@ -112,7 +112,7 @@ internal sealed class LaneMover(
             if (current.Endpoints.Count == 0)
             {
                 Progress.Troubled(LaneState.Retrying, LaneFaults.NoBackend.Create(), TimeSpan.Zero);
-                _lane.Release();
+                _lane.Unload();
                 await _changed.WaitAsync(seen, cancel);
                 continue;
             }

@@ -2,6 +2,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing.Backends;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Composing;
 using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Delivery.Pushing.Pushes;
 using Weir.Routing.Delivery.Pushing.Sending;
@@ -15,6 +16,7 @@ internal sealed class LanePusher : LaneRunner
 {
     private readonly BackendContext _lane;
     private readonly PushDriver _driver;
+    private readonly LateLineRule _late;
 
     private LanePusher(BackendContext lane, IPushGate gate)
         : base("writer", lane.Queue, lane.Endpoint, lane.Endpoint.BatchBytes, lane.Writer)
@@ -22,6 +24,7 @@ internal sealed class LanePusher : LaneRunner
         _lane = lane;
         var controls = new PushingControls(Progress, ResumedAsync, DelayAsync);
         _driver = new PushDriver(lane, gate, controls, BackendList.Create);
+        _late = new LateLineRule(lane.Time);
         NextTake = GetTakeLimit();
     }
 
@@ -34,7 +37,7 @@ internal sealed class LanePusher : LaneRunner
     /// <inheritdoc cref="PushDriver.OutlastsStop"/>
     public bool OutlastsStop => _driver.OutlastsStop;
 
-    /// <summary>Creates the writer of any queue, with the backend of its endpoint.</summary>
+    /// <summary>Creates the pusher of any queue, with the backend of its endpoint.</summary>
     public static LanePusher Create(
         ILaneQueue queue, EndpointSettings endpoint, PushingContext context, IPushGate gate, Random random) =>
         new(new BackendContext(queue, endpoint, gate.Shared, context, random), gate);
@@ -63,11 +66,7 @@ internal sealed class LanePusher : LaneRunner
     private TakeLimit GetTakeLimit()
     {
         var batchBytes = Math.Min(_lane.Endpoint.BatchBytes, _driver.Link.BytesMax);
-        return new TakeLimit(batchBytes)
-        {
-            LateAfter = _driver.Backend.LateAfter,
-            CatchUpBytes = (int)Math.Min((long)batchBytes * TakeLimit.CatchUpBatches, TakeLimit.CatchUpBytesMax),
-        };
+        return _late.CreateLimit(batchBytes, _driver.Backend.LateAfter, (long)batchBytes * LateLineRule.Batches);
     }
 
     private void Acknowledge(PushResult result)

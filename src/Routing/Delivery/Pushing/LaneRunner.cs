@@ -84,7 +84,7 @@ internal abstract class LaneRunner(
     {
         if (!context.Pauses.IsPaused(_id)) return;
         Progress.Paused();
-        lane.Release();
+        lane.Unload();
         await context.Pauses.ResumedAsync(_id, cancel);
         Progress.Sending(InFlight.Count);
     }
@@ -99,7 +99,7 @@ internal abstract class LaneRunner(
             return;
         }
 
-        lane.Release();
+        lane.Unload();
         var started = context.Time.GetTimestamp();
         if (await context.Pauses.DelayAsync(_id, delay, cancel)
             && least - context.Time.GetElapsedTime(started) is var left && left > TimeSpan.Zero)
@@ -114,7 +114,7 @@ internal abstract class LaneRunner(
         {
             try
             {
-                IsInDoubt = await lane.TakeAsync(InFlight, NextTake, cancel);
+                IsInDoubt = await lane.TakeAsync(InFlight, NextTake, cancel) == SendHistory.InDoubt;
                 return;
             }
             catch (IOException fault)

@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Loops;

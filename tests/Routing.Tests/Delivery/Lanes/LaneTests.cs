@@ -57,7 +57,7 @@ public sealed class LaneTests
                     _inHand.Clear();
                     break;
                 default:
-                    _lane.Release();
+                    _lane.Unload();
                     break;
             }
 

@@ -42,7 +42,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
     private readonly List<DeadLetter> _letters = [];
     private readonly List<Fragment> _moving = [];
     private int _handed; // the number of fragments that the runner holds
-    private bool _isInDoubt;
+    private SendHistory _history;
     private WitnessScan? _scan;
 
     public LaneKey Key => lane.Key;
@@ -62,12 +62,12 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
     private bool HasSamples => FragmentKinds.Of(Key.Destination) == FragmentKind.RemoteWrite;
 
     /// <exception cref="SetAsideException">Set-aside entries cannot be stored now. Try again later.</exception>
-    public async ValueTask<bool> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
+    public async ValueTask<SendHistory> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
         while (true)
         {
             if (_finished.Count > 0) await StoreAsync(cancel);
-            if (_taken.Count == 0) _isInDoubt = await lane.TakeAsync(_taken, limit, cancel);
+            if (_taken.Count == 0) _history = await lane.TakeAsync(_taken, limit, cancel);
             _scan = null;
             _parts.Clear();
             _discarded.Clear();
@@ -79,7 +79,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
             if (HasSamples) await AwaitCommitAsync(aside.RecordAsync(Key, cancel));
             taken.AddRange(rests);
             _handed = taken.Count;
-            if (_handed > 0) return _isInDoubt;
+            if (_handed > 0) return _history;
             Acknowledge([], []);
         }
     }
@@ -129,7 +129,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
     public bool TrySetAside(IReadOnlyCollection<string> streams)
     {
         if (Key.IsSetAside || !aside.TryAdd(Key, streams)) return false;
-        _isInDoubt = true;
+        _history = SendHistory.InDoubt;
         return true;
     }
 
@@ -159,14 +159,14 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         ClearFinished();
     }
 
-    public void Release() => lane.Release();
+    public void Unload() => lane.Unload();
 
     public (long Fragments, long Bytes, TimeSpan OldestAge) Backlog() => lane.Backlog();
 
     /// <summary>The streams to leave out of the taken fragments.</summary>
     private async ValueTask<HashSet<string>> ListStreamsAsync(CancellationToken cancel)
     {
-        if (!_isInDoubt)
+        if (_history == SendHistory.Unsent)
         {
             using var late = new CancellationTokenSource(CatchUpTime, time);
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
@@ -249,7 +249,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
         {
             Fragments = CreateFragments(), Acknowledged = [.. _acknowledged], DeadLetters = [.. _letters],
         };
-        await AwaitCommitAsync(aside.CommitAsync(transaction, _isInDoubt, cancel));
+        await AwaitCommitAsync(aside.CommitAsync(transaction, _history == SendHistory.InDoubt, cancel));
         lane.Remove(_finished);
         ClearFinished();
     }
