@@ -8,6 +8,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing;
 using Weir.Routing.Delivery.Series;
 using Weir.Routing.Delivery.Storms;
+using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;

@@ -5,6 +5,7 @@ using Weir.Routing.Cluster.Overview;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Delivery.Successes;
 
 namespace Weir.Node.Operate.Nodes;
 

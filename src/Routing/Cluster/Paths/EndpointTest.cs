@@ -3,6 +3,7 @@ using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,5 +1,6 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Successes;
 
 namespace Weir.Routing.Cluster.Writers;
 

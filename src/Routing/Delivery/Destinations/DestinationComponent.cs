@@ -5,6 +5,7 @@ using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;

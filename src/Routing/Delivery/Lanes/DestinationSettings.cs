@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Cardinality;
+using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Telemetry;
 

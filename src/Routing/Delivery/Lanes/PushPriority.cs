@@ -1,3 +1,4 @@
+
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>Orders the pushes of one endpoint and tenant while they are rate limited: shared lanes first, then the side

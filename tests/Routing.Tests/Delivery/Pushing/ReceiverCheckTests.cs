@@ -5,6 +5,7 @@ using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Delivery.Pushing.Sending;
+using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;

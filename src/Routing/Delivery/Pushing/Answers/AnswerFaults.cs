@@ -1,5 +1,6 @@
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,4 +1,5 @@
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 

@@ -1,6 +1,7 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing.Answers;
 using Weir.Routing.Delivery.Pushing.Bodies;
+using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Pushing.Pushes;

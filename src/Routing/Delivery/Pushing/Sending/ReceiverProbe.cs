@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing.Bodies;
+using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;

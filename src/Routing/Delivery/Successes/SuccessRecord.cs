@@ -1,7 +1,7 @@
 using System.Globalization;
 using Weir.Routing.Foundation.Ports;
 
-namespace Weir.Routing.Delivery.Lanes;
+namespace Weir.Routing.Delivery.Successes;
 
 /// <summary>How one URL reports success. Immutable.</summary>
 /// <remarks>A gateway can route the tenants of one URL to different receivers, so further success responses can be

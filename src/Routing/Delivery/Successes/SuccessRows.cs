@@ -1,7 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 
-namespace Weir.Routing.Delivery.Lanes;
+namespace Weir.Routing.Delivery.Successes;
 
 /// <param name="ChangedAtMs">Unix milliseconds. Of two rows with the same key, the later one wins.</param>
 internal sealed record SuccessRow(string Key, string Text, long ChangedAtMs)

@@ -1,6 +1,6 @@
 using Weir.Routing.Foundation.Ports;
 
-namespace Weir.Routing.Delivery.Lanes;
+namespace Weir.Routing.Delivery.Successes;
 
 /// <summary>The result of testing a URL with an invalid request, which every real receiver rejects. The spool stores
 /// the names.</summary>

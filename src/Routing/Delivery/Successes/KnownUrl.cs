@@ -2,7 +2,7 @@ using System.Globalization;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Fragments;
 
-namespace Weir.Routing.Delivery.Lanes;
+namespace Weir.Routing.Delivery.Successes;
 
 /// <summary>Identifies a configured URL in a node's <see cref="SuccessHistory"/>.</summary>
 /// <param name="Key">A hash of the URL, which itself can contain a token.</param>

@@ -1,6 +1,6 @@
 using Weir.Routing.Foundation.Ports;
 
-namespace Weir.Routing.Delivery.Lanes;
+namespace Weir.Routing.Delivery.Successes;
 
 /// <summary>Remembers across restarts what each endpoint's success response looks like, and tracks the lanes whose last
 /// success was suspicious. Lanes are identified by their <see cref="LanePauses"/> id. Thread-safe.</summary>
