@@ -138,7 +138,7 @@ internal sealed class WriterFleet : IFleet
             Directories = directories, FindDecidedLimits = _gates.FindDecided,
             FindCurrentRevision = _revisions.FindCurrent,
             HasSingleton = AlertSingleton.Register(_cluster, _sync.Ready),
-            ClusterFolder = _member.Folder, Copies = _cluster.Copies,
+            ClusterFolder = _member.Folder, Copies = _cluster.Introductions.Copies,
             IsUndefined = destination => !directories.Defines(destination),
             Amend = state => HostRights.Reveal(state, directories),
             Front = (context, next) => proxy.HandleAsync(context, local => _access.CheckLocalAsync(local, next)),
@@ -176,7 +176,8 @@ internal sealed class WriterFleet : IFleet
         _revisions.Start(node.Participation, loops.Start);
         loops.Start("other writers", peers.RunAsync);
         loops.Start("peer addresses", _peerWatch.RunAsync);
-        loops.Start("copies", cancel => _cluster.Copies.RunAsync(_known, _cluster.IntroduceAsync, cancel));
+        var introductions = _cluster.Introductions;
+        loops.Start("copies", cancel => introductions.Copies.RunAsync(_known, introductions.IntroduceAsync, cancel));
         loops.Start("writer search", cancel => _side.SearchAsync(_time, cancel));
         loops.Start("detours", cancel => intake.Detours.RunAsync(new DetourPeers(_known, _side.Calls, _time), cancel));
         loops.Start("check", cancel => _check.RunAsync(node.Participation, _sync.Ready, cancel));
@@ -234,7 +235,7 @@ internal sealed class WriterFleet : IFleet
             foreach (var member in members) peers.Meet(member);
             presence.Changed();
         };
-        _cluster.Met += writer =>
+        _cluster.Introductions.Met += writer =>
         {
             peers.Meet(writer);
             _side.Remember(writer.Address);
@@ -297,7 +298,7 @@ internal sealed class WriterFleet : IFleet
         {
             ["cluster.writers"] = _cluster.Trouble,
             ["cluster.peers"] = _peerWatch.Fault,
-            ["cluster.copy"] = _cluster.Copies.Fault,
+            ["cluster.copy"] = _cluster.Introductions.Copies.Fault,
             ["cluster.detours"] = _attached.Intake.Detours.Fault,
             ["cluster.key"] = _keys.Trouble,
             ["cluster.rejected_hosts"] = _hosts.Rejected.Review(id => _members?.Find(id) is { IsLive: true }),

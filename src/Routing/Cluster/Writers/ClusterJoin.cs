@@ -20,7 +20,15 @@ internal enum SystemStatus
 /// own can be among them.</param>
 /// <param name="Asked">The number of addresses that were asked.</param>
 internal sealed record JoinFacts(
-    Introduction Self, SystemStatus Status, IReadOnlyList<Introduction> Answers, int Asked);
+    Introduction Self, SystemStatus Status, IReadOnlyList<Introduction> Answers, int Asked)
+{
+    /// <summary>The cluster key has changed since the actor system started.</summary>
+    public bool HasNewKey { get; init; }
+
+    /// <summary>The writers' names resolve only in the address family (IPv4 or IPv6) that the actor system does not
+    /// use.</summary>
+    public bool NeedsOtherFamily { get; init; }
+}
 
 internal enum JoinState
 {
@@ -81,6 +89,10 @@ internal sealed class ClusterJoin
     /// <param name="now">The time on a monotonic clock.</param>
     public JoinStep Next(JoinFacts facts, TimeSpan now)
     {
+        // Akka checks a certificate only when a connection opens, and has no other way to close the connections that
+        // were opened with the old key.
+        if (facts.HasNewKey) return new JoinStep.Restart(RestartReason.NewKey);
+        if (facts.NeedsOtherFamily) return new JoinStep.Restart(RestartReason.OtherFamily);
         if (facts.Status == SystemStatus.Ended) return new JoinStep.Restart(RestartReason.Downed);
         if (!_members.SequenceEqual(facts.Self.Members))
         {

@@ -7,6 +7,8 @@ namespace Weir.Routing.Cluster.Writers;
 /// <summary>One writer's table of cluster decisions, such as paused lanes, tenant limits, and enrolled and revoked
 /// hosts. Writers that have received the same decisions have the same table, regardless of their order.
 /// Thread-safe.</summary>
+/// <remarks>This table is authoritative: a writer acts on nothing else. Akka's Distributed Data, the direct exchange
+/// over gRPC and the journal only carry decisions into it, and the same merge rule applies to all three.</remarks>
 internal sealed class Decisions(TimeProvider time)
 {
     /// <summary>The number of groups into which decisions are split. Gossip sends whole groups; with 100,000 hosts,

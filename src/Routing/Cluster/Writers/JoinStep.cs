@@ -12,6 +12,12 @@ internal enum RestartReason
 
     /// <summary>The writer should be in another cluster than the one that this actor system has tried.</summary>
     OtherCluster,
+
+    /// <inheritdoc cref="JoinFacts.HasNewKey"/>
+    NewKey,
+
+    /// <inheritdoc cref="JoinFacts.NeedsOtherFamily"/>
+    OtherFamily,
 }
 
 /// <summary>What <see cref="ClusterJoin"/> asks its driver to do.</summary>

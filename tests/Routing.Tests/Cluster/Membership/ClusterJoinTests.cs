@@ -41,6 +41,24 @@ public sealed class ClusterJoinTests
         Assert.Equal(step, Next("b:", others, seconds));
     }
 
+    [Theory]
+    [InlineData(true, false, "NewKey")]
+    [InlineData(false, true, "OtherFamily")]
+    public void A_new_key_or_address_family_replaces_the_actor_system_of_a_member(
+        bool hasNewKey, bool needsOtherFamily, string reason)
+    {
+        Next("a:", "", seconds: 0);
+        Assert.Equal("wait", Next("a:a", "", seconds: 1));
+        var facts = new JoinFacts(Read("a:a"), SystemStatus.Up, [], Asked: 0)
+        {
+            HasNewKey = hasNewKey, NeedsOtherFamily = needsOtherFamily,
+        };
+
+        var step = _join.Next(facts, TimeSpan.FromSeconds(2));
+
+        Assert.Equal(reason, Assert.IsType<JoinStep.Restart>(step).Reason.ToString());
+    }
+
     [Fact]
     public void Further_seeds_are_tried_once_and_do_not_extend_the_attempt()
     {

@@ -91,7 +91,7 @@ public sealed class JoinSimulationTests
         var writers = network.Writers.ToArray();
         random.Shuffle(writers);
         var writer = writers[0];
-        switch (random.Next(9))
+        switch (random.Next(11))
         {
             case 0:
                 writer.Kill();
@@ -111,8 +111,14 @@ public sealed class JoinSimulationTests
                 network.DelaySecondsMax = random.NextDouble() * 5;
                 break;
             case 6:
-                // Release 0.11.0 founds a cluster in an actor system that another cluster may have admitted.
+                // Another cluster may still count an actor system that founds its own.
                 foreach (var joiner in writers.Where(IsAdmittedUnawares)) joiner.System.Found();
+                break;
+            case 7:
+                foreach (var other in writers) network.After(random.NextDouble() * 5, other.RotateKey);
+                break;
+            case 8:
+                writer.ChangeFamily();
                 break;
             default:
                 network.Blocks.Clear();

@@ -14,6 +14,8 @@ internal sealed class JoinWriter
     private bool _isRunning;
     private TimeSpan _pausedUntil;
     private JoinStep? _attempt; // of the current actor system
+    private bool _hasNewKey; // since the actor system started
+    private bool _needsOtherFamily;
     private bool _isChanged;
     private object? _wait; // identifies the wait in progress
 
@@ -57,6 +59,18 @@ internal sealed class JoinWriter
 
     public void Pause(double seconds) => _pausedUntil = _network.Now + TimeSpan.FromSeconds(seconds);
 
+    public void RotateKey() => Run(() =>
+    {
+        _hasNewKey = true;
+        Wake();
+    });
+
+    public void ChangeFamily() => Run(() =>
+    {
+        _needsOtherFamily = true;
+        Wake();
+    });
+
     /// <summary>Runs an action now, or after the writer's pause.</summary>
     public void Run(Action action)
     {
@@ -74,6 +88,8 @@ internal sealed class JoinWriter
     {
         System = new JoinSystem(this, _network);
         _attempt = null;
+        _hasNewKey = false;
+        _needsOtherFamily = false;
         _join.OnStarted(_network.Now);
         System.Tick();
         Ask();
@@ -122,7 +138,13 @@ internal sealed class JoinWriter
         {
             if (isDecided) return;
             isDecided = true;
-            CarryOut(_join.Next(new JoinFacts(Self, System.Status, answers, asked.Count), _network.Now));
+            var facts = new JoinFacts(Self, System.Status, answers, asked.Count)
+            {
+                HasNewKey = _hasNewKey, NeedsOtherFamily = _needsOtherFamily,
+            };
+            var step = _join.Next(facts, _network.Now);
+            Assert.True(step is JoinStep.Restart || !(_hasNewKey || _needsOtherFamily), $"{Id} keeps its actor system");
+            CarryOut(step);
         }
     }
 

@@ -113,7 +113,8 @@ internal sealed class KeyRotation(
     private async Task<string> FindProblemAsync(KnownWriter writer, CancellationToken cancel)
     {
         if (writer.Address.Length == 0) return Unreachable;
-        if (await cluster.IntroduceAsync(writer.Address, cancel) is not { } other || other.Id != writer.Id)
+        var other = await cluster.Introductions.IntroduceAsync(writer.Address, cancel);
+        if (other is null || other.Id != writer.Id)
             return Unreachable;
         return Equals(other.Key, cluster.Self.Key) ? "" : "different key";
     }

@@ -55,8 +55,7 @@ internal sealed class LinkService(
     public override Task<Introduction> Introduce(Introduction request, ServerCallContext context)
     {
         door.RequireWriter(context);
-        cluster.Meet(request);
-        return Task.FromResult(cluster.Copies.AddAlerts(cluster.Self));
+        return Task.FromResult(cluster.Introductions.Answer(request));
     }
 
     public override Task<Refusal> Probe(Hello request, ServerCallContext context) =>

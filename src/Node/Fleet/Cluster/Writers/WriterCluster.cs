@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Akka.Actor;
-using Grpc.Core;
 using Weir.Node.Features;
 using Weir.Node.Fleet.Cluster.Hosts;
 using Weir.Protocol.Cluster;
@@ -14,15 +13,14 @@ using Weir.Routing.Foundation.Ports;
 namespace Weir.Node.Fleet.Cluster.Writers;
 
 /// <summary>Keeps a writer in the cluster of writers: it queries the other writers, and executes the steps of
-/// <see cref="ClusterJoin"/>. It replaces the cluster's actor system when those steps ask for a restart, when the
-/// cluster key changes, and when the writers' names need another address family (IPv4 or IPv6).</summary>
+/// <see cref="ClusterJoin"/>, which include replacing the cluster's actor system.</summary>
 /// <param name="remembered">Lists the writer addresses that are known, including former ones.</param>
 /// <seealso href="docs/decisions/0060-fleet.md"/>
 internal sealed class WriterCluster(
     ClusterSettings settings, ShardedSlots slots, Decisions decisions, JournalHealth journal, WriterCalls calls,
     Func<IEnumerable<string>> remembered, NodeEvents events, TimeProvider time)
 {
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan FlushWithin = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(10);
 
     private readonly Signal _changed = new();
@@ -33,6 +31,7 @@ internal sealed class WriterCluster(
     private volatile string _actorAddress = "";
     private volatile IActorRef? _journal;
     private volatile ActorSystem? _system;
+    private Introductions? _introductions;
     private AddressFamily _nameFamily = settings.NameFamily;
 
     /// <summary>A new actor system is about to join the cluster.</summary>
@@ -41,15 +40,13 @@ internal sealed class WriterCluster(
     /// <summary>Raised when the list of members changes.</summary>
     public event Action<IReadOnlyList<WriterMember>>? MembersChanged;
 
-    /// <summary>Raised when a writer introduces itself or answers, whether or not it is a member.</summary>
-    public event Action<WriterMember>? Met;
-
     /// <summary>Raised with the id of a member that the cluster has downed.</summary>
     public event Action<string>? Lost;
 
     public IReadOnlyList<WriterMember> Members => _members;
 
-    public CopyWatch Copies { get; } = new(time);
+    public Introductions Introductions => LazyInitializer.EnsureInitialized(
+        ref _introductions, () => new Introductions(settings, calls, () => Self, NoteIntroduction, time));
 
     public Introduction Self => new()
     {
@@ -67,46 +64,12 @@ internal sealed class WriterCluster(
     public WriterMembership ReadMembership() => _actorAddress.Length > 0 && _system is { } system
         ? MemberWatcher.Describe(Akka.Cluster.Cluster.Get(system).State) : new WriterMembership("", []);
 
-    /// <summary>Handles the message in which another writer tells its id and the members of its Akka cluster. If that
-    /// is a separate cluster to which this writer has to move, such as a larger one, the join loop is woken.</summary>
-    public void Meet(Introduction other)
-    {
-        var self = Self;
-        Copies.Compare(self, other);
-        if (other.Id == settings.Id) return;
-        Note(other);
-        if (self.Members.Count > 0 && ClusterChoice.Outranks(other, self)) _changed.Set();
-    }
-
-    /// <summary>Exchanges introductions with another writer. The one with the older cluster key then fetches the newer
-    /// key.</summary>
-    /// <returns>Null when the other writer does not answer, or refuses this one.</returns>
-    public async Task<Introduction?> IntroduceAsync(string address, CancellationToken cancel)
-    {
-        try
-        {
-            var other = await new Links.LinksClient(calls.ChannelTo(address).Grpc).IntroduceAsync(
-                Copies.AddAlerts(Self), deadline: (time.GetUtcNow() + AnswerWithin).UtcDateTime,
-                cancellationToken: cancel);
-            Copies.Compare(Self, other);
-            if (other.Id != settings.Id) Note(other);
-            return other;
-        }
-        catch (RpcException failure)
-        {
-            cancel.ThrowIfCancellationRequested();
-            if (failure.StatusCode == StatusCode.DeadlineExceeded) calls.NoteTimeout(address);
-            if (failure.StatusCode == StatusCode.PermissionDenied) await settings.Keys.FetchAsync(address);
-            return null;
-        }
-    }
-
     /// <returns>False if the current decisions are not stored within a few seconds.</returns>
     public async Task<bool> FlushAsync()
     {
         try
         {
-            return _journal is { } actor && await actor.Ask(new DecisionJournal.Flush(), AnswerWithin) is not null;
+            return _journal is { } actor && await actor.Ask(new DecisionJournal.Flush(), FlushWithin) is not null;
         }
         catch (AskTimeoutException)
         {
@@ -121,8 +84,6 @@ internal sealed class WriterCluster(
         await FollowNamesAsync([settings.Address.Advertised], cancel);
         while (true)
         {
-            // Replace the actor system when the key changes. Akka checks a certificate only when a connection opens,
-            // and has no other way to close the connections that were opened with the old key.
             var superseded = settings.Keys.Superseded;
             await using var waking = superseded.Register(_changed.Set);
             var current = settings with { NameFamily = _nameFamily };
@@ -165,17 +126,11 @@ internal sealed class WriterCluster(
         var cluster = Akka.Cluster.Cluster.Get(system);
         var lastMembers = _members;
         _join.OnStarted(Now);
-        while (!superseded.IsCancellationRequested)
+        while (true)
         {
             if (_members is { Count: > 0 } members) lastMembers = members;
-            var asked = ListAddressesToAsk();
-            var replies = await Task.WhenAll(asked.Select(address => IntroduceAsync(address, cancel)));
-            var answers = replies.OfType<Introduction>().ToList();
-            var peers = _members.Select(member => member.Address).Union(answers.Select(answer => answer.Address));
-            if (await FollowNamesAsync(peers.Except([settings.Address.Advertised]), cancel)) return;
-
-            var self = Self;
-            switch (_join.Next(new JoinFacts(self, ReadStatus(cluster, self), answers, asked.Count), Now))
+            var facts = await GatherFactsAsync(cluster, superseded, cancel);
+            switch (_join.Next(facts, Now))
             {
                 case JoinStep.Join join:
                     _watch.NoteJoin(join.Seeds);
@@ -187,6 +142,8 @@ internal sealed class WriterCluster(
                 case JoinStep.Wait wait:
                     await _changed.WaitAsync(wait.Duration, time, cancel);
                     break;
+                case JoinStep.Restart { Reason: RestartReason.NewKey or RestartReason.OtherFamily }:
+                    return; // routine, and the other writers are still reachable
                 case JoinStep.Restart restart:
                     // Report the former members as lost, so that the links to them are closed. Akka does not report
                     // them after a downing, and keep-alive pings would need 40 s to detect the dead links.
@@ -195,6 +152,22 @@ internal sealed class WriterCluster(
                     return;
             }
         }
+    }
+
+    private async Task<JoinFacts> GatherFactsAsync(
+        Akka.Cluster.Cluster cluster, CancellationToken superseded, CancellationToken cancel)
+    {
+        // With a new key, no answer could change the next step, and connections with the old key must end soon.
+        var asked = superseded.IsCancellationRequested ? [] : ListAddressesToAsk();
+        var replies = await Task.WhenAll(asked.Select(address => Introductions.IntroduceAsync(address, cancel)));
+        var answers = replies.OfType<Introduction>().ToList();
+        var peers = _members.Select(member => member.Address).Union(answers.Select(answer => answer.Address));
+        var needsOtherFamily = await FollowNamesAsync(peers.Except([settings.Address.Advertised]), cancel);
+        var self = Self;
+        return new JoinFacts(self, ReadStatus(cluster, self), answers, asked.Count)
+        {
+            HasNewKey = superseded.IsCancellationRequested, NeedsOtherFamily = needsOtherFamily,
+        };
     }
 
     /// <summary>Lists the addresses to query: known writers that are not members, and members whose membership is not
@@ -224,11 +197,14 @@ internal sealed class WriterCluster(
         return _nameFamily != before;
     }
 
-    private void Note(Introduction other)
+    /// <summary>Wakes the join loop if the introduction is news, or if a caller reports a cluster to which this writer
+    /// has to move. The loop itself reads the answers to its own calls.</summary>
+    private void NoteIntroduction(Introduction other, bool isCaller)
     {
-        Met?.Invoke(new WriterMember(other.Id, other.Address));
-        if (_watch.NoteIntroduction(Self, other)) _changed.Set();
-        if (other.Key?.Stage > settings.Keys.Authority.Stage) _ = settings.Keys.FetchAsync(other.Address);
+        var self = Self;
+        var isNews = _watch.NoteIntroduction(self, other);
+        var mustMove = isCaller && self.Members.Count > 0 && ClusterChoice.Outranks(other, self);
+        if (isNews || mustMove) _changed.Set();
     }
 
     private void NoteMembers(IReadOnlyList<WriterMember> members, IActorRef? region)

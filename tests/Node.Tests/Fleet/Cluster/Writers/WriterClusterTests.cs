@@ -59,7 +59,7 @@ public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
         await Signals.PollAsync("it has looked for other writers twice", () =>
         {
             // With the writer's own address, which it does not call.
-            cluster.Meet(new Introduction
+            cluster.Introductions.Answer(new Introduction
             {
                 Id = "a", Address = cluster.Self.Address, ActorAddress = "a", Members = { "a", "b" },
             });
