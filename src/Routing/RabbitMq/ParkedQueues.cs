@@ -306,10 +306,10 @@ internal sealed class ParkedQueues(
         });
     }
 
-    /// <summary>Deletes a queue without a leader, in a separate session. The broker first searches for a leader for
-    /// some seconds, and the owner's session could not prove that it is alive while it waited for that. The separate
-    /// session may outlive the ownership, but the shard's next owner does not use such a queue before the search is
-    /// over.</summary>
+    /// <summary>Deletes a queue that has no leader.</summary>
+    /// <remarks>RabbitMQ blocks the session for some seconds while it searches for a leader. The owner's session must
+    /// keep proving that it is alive, so the deletion gets a session of its own. If the shard changes hands meanwhile,
+    /// the next owner does not use the queue before that search is over.</remarks>
     private async ValueTask DeleteLostAsync(ParkedQueue queue, CancellationToken cancel)
     {
         await using var own = await context.Broker.OpenSessionAsync(cancel);

@@ -75,7 +75,7 @@ internal sealed class WriterFleet : IFleet
         _keys = new WriterKeys(member, _side.Calls, events.Log, time);
         _database = JournalDatabase.Of(settings.Database, member);
         _decisions = new Decisions(time);
-        _hosts = new HostInventory(_decisions, time) { FindCopy = () => _cluster!.Copies.Address };
+        _hosts = new HostInventory(_decisions, time) { FindCopy = () => _cluster!.Introductions.Copies.Address };
         _journal = new JournalHealth(_database.Location, events, time);
         _slots = new ShardedSlots(actors, () => new(_attached!.Intake, _address.Advertised, actors.Materializer()));
         _cluster = new WriterCluster(

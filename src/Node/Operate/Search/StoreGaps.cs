@@ -33,8 +33,8 @@ internal sealed class StoreGaps
     /// <summary>Gaps that are closer together than this are merged.</summary>
     private const long DistanceMin = 60 * UnixNanoseconds.PerSecond;
 
-    /// <summary>If the store got no line for this long (in nanoseconds) before the copy was enabled, that idle time is
-    /// recorded as a gap.</summary>
+    /// <summary>When a node changes from its own store to a copy, the time since the store's newest line counts as a
+    /// gap if it is longer than this many nanoseconds, because the lines may have gone elsewhere meanwhile.</summary>
     private const long IdleMin = 600 * UnixNanoseconds.PerSecond;
 
     private readonly Lock _gate = new();

@@ -43,8 +43,9 @@ internal sealed class DropRules(SeriesQuery query)
         Add(_candidates, node, name, place);
     }
 
-    /// <summary>Records the places where <c>series_guard</c> drops series. The guard may reject all series of a metric,
-    /// which then needs a rule although it is not sent.</summary>
+    /// <summary>Records the places where <c>series_guard</c> drops series, as candidates for the suggested drop rule.
+    /// If the guard drops all series of a metric, the metric is missing from the series that were sent, and its place
+    /// would otherwise not be found.</summary>
     public void AddDropping(Member node, string name, IEnumerable<RulePlace> places)
     {
         foreach (var place in places.Where(one => one.IsDropping))

@@ -10,7 +10,8 @@ namespace Weir.Node.OperatingSystem.LocalService;
 /// <param name="Others">The other units that run Weir or have failed to. Stopped units do not count.</param>
 internal sealed record FoundService(ServiceUnit Unit, bool HasSocket, IReadOnlyList<ServiceUnit> Others)
 {
-    /// <param name="role">What the command does with <see cref="Unit"/>, such as "answers".</param>
+    /// <summary>Creates the note that a command prints on a host with several Weir units.</summary>
+    /// <param name="role">The words that follow the name of <see cref="Unit"/>, as in "weir.service answers".</param>
     /// <param name="describe">Says how to reach another unit.</param>
     public string DescribeOthers(string role, Func<ServiceUnit, string> describe) =>
         $"{Unit.Name} {role}. This host also has a Weir in "

@@ -26,7 +26,8 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     /// arrive in this time share the fragment and its commit.</summary>
     public static readonly TimeSpan GatherWait = TimeSpan.FromMilliseconds(20);
 
-    // Uncompressed. Per byte, a push of this size costs little more than a push of a full fragment.
+    // A fragment with this many uncompressed bytes is large: per byte, its push costs little more than that of a full
+    // one. So it is sealed after a tenth of batch_wait, and the fragment after it after four tenths.
     private const int LargeBytes = 256 * 1024;
     private const double LargeWaitPart = 0.1;
     private const double AfterLargeWaitPart = 0.4;
@@ -66,6 +67,10 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
 
     public async ValueTask HandleAsync(BuilderMessage message, CancellationToken cancel)
     {
+        // A message has a batch, a request to seal, or neither if it is the timer's tick.
+        // 1. Append the batch, which seals each fragment that becomes full.
+        // 2. Seal the open fragment if the committer asks for it.
+        // 3. Seal it if its time is up, or else set the timer.
         if (message.Batch is { } batch) await AppendAsync(batch, message.ReadAhead, cancel);
         if (message.Sealed is { } done)
         {

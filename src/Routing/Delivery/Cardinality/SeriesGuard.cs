@@ -34,11 +34,12 @@ internal sealed class SeriesGuard(
     private volatile Fault? _unsaved;
     private bool? _isOn;
     private bool _mustSave; // a save is needed even if no limiter has changed
-    private long? _minute; // null while there are no series
+    private long? _minute; // the minute in which series were last aged; null while there are none
     private TimeSpan? _changedAt;
     private TimeSpan _savedAt;
     private TimeSpan _saveGap = SaveDelay;
 
+    /// <summary>Applies the <c>series_guard</c> block to each group of endpoints.</summary>
     /// <param name="options">Null turns the guard off, and forgets all series.</param>
     /// <returns>The limiter of each group; none if the guard is off.</returns>
     public IReadOnlyList<SeriesLimiter> Apply(SeriesGuardOptions? options, IReadOnlyList<EndpointGroup> groups)

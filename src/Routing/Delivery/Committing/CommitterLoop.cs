@@ -107,6 +107,12 @@ internal sealed class CommitterLoop(
 
     private async Task CommitUntilStoppedAsync(CancellationToken cancel)
     {
+        // Each round has these steps:
+        // 1. Wait for work, and then until a commit is due, so that many fragments share one disk sync.
+        // 2. Take the inbox, and run the steps that must lie between two commits, such as moves.
+        // 3. Choose the fragments that can be stored together with their positions.
+        // 4. Commit them in one transaction, and pass them to their lanes. After a failure, keep them and back off.
+        // 5. Wake the callers that wait for a flush, and the sources that wait for room.
         var stopping = false;
         while (!stopping)
         {
@@ -121,6 +127,7 @@ internal sealed class CommitterLoop(
             var isDiskWorking = await TryCommitAsync(cancel);
             if (!isDiskWorking)
             {
+                // A stop waits for a few more attempts, because the failure may be brief.
                 if (_failures < StopAttemptsMax) stopping = false;
                 await Task.Delay(Retries.Delay(_failures), time, cancel);
             }

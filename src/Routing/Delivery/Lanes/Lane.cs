@@ -226,6 +226,10 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
 
     public async ValueTask<SendHistory> TakeAsync(List<Fragment> taken, TakeLimit limit, CancellationToken cancel)
     {
+        // 1. Wait for older fragments of the same streams in other lanes.
+        // 2. If the runner wants to catch up with the next fragment, load more of the backlog, once.
+        // 3. Take fragments from memory, and mark them as being sent.
+        // 4. If there are none, read from the spool or wait for a new one, and begin again.
         var hasGathered = false;
         while (true)
         {

@@ -131,6 +131,9 @@ internal abstract class LaneRunner(
 
     private async Task RunOnceAsync(CancellationToken cancel)
     {
+        // 1. Wait for fragments, and take those of one push or offer.
+        // 2. Deliver and acknowledge them. Retries happen within this step, which keeps the lane in order.
+        // 3. After a stop or a fault, give back the unacknowledged fragments, so that the next run takes them again.
         try
         {
             while (true)

@@ -124,7 +124,8 @@ internal static class InstallationSteps
             ? $"add the group {group} {FaultText.AddPodGroup}" : JoinGroup(node, fault, group);
     }
 
-    /// <returns>"" unless one command or one setting grants it.</returns>
+    /// <returns>The step that lets Weir read every file, for a systemd unit or a container. Other installations have
+    /// no single step for that, and get "".</returns>
     private static string GrantReadAll(Installation node) =>
         node.HasUnit || node.Kind == InstallationKind.Container ? Grant(node, Privilege.ReadAll) : "";
 

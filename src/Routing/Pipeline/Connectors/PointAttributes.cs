@@ -5,7 +5,8 @@ namespace Weir.Routing.Pipeline.Connectors;
 /// <summary>Builds the encoded attributes of a data point. These bytes also identify the point's series.</summary>
 internal sealed class PointAttributes
 {
-    /// <summary>The field number of each key-value pair in <see cref="Written"/>.</summary>
+    /// <summary><see cref="Written"/> is a protobuf message in which each attribute is a <c>KeyValue</c> with this
+    /// field number.</summary>
     public const int PairsField = 1;
 
     private readonly FieldBuffer _pairs = new();

@@ -235,7 +235,8 @@ public sealed partial class StageBatch(SlotTable slots)
         }
     }
 
-    /// <summary>Returns the label with the slot's name as a value. Its text is reused for the same label set.</summary>
+    /// <summary>Returns the value of the label that is named like the slot. The value is copied into the batch once,
+    /// and reused while the label set stays the same.</summary>
     private ExtractedValue FromLabel(LabelSet labels, int slot)
     {
         ref var known = ref _labelTexts[slot];

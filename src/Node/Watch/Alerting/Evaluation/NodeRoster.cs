@@ -279,8 +279,9 @@ internal sealed class NodeRoster
         }
     }
 
-    /// <summary>Indexes the absent nodes by the counters that they affect. A blocked node does not affect counters
-    /// whose sources it can still read.</summary>
+    /// <summary>Lists the nodes whose counts are not current, and records for each counter the nodes that have matched
+    /// it. A node whose reading is blocked is left out for a counter whose sources it still reads, because its count
+    /// for that counter is complete.</summary>
     private void Index()
     {
         _absent = [.. Nodes.Where(node => node.Status != CountStatus.Current)];

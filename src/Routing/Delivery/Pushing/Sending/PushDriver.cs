@@ -130,6 +130,10 @@ internal sealed class PushDriver : IPushPort
     /// <returns>The last step: Finish or Stop.</returns>
     private async ValueTask<PushStep> RunStepsAsync(Push push, CancellationToken stop, CancellationToken overdue)
     {
+        // The push decides, and this loop does the I/O:
+        // 1. Tell the push whether it has to stop. After a request, it may still finish; once overdue, it may not.
+        // 2. Ask it for the next step, such as a request, a lookup or a wait.
+        // 3. Carry out the step, and report the result to the push.
         while (true)
         {
             if (_isTakenBack) push.OnStop(StopState.TakenBack);

@@ -28,7 +28,8 @@ internal static class FileDenial
 
     private static uint? FindGroup(string path, Predicate<string> isDenied)
     {
-        // Nothing below a closed folder is visible, so the obstacle is the deepest part that can be examined.
+        // Find the file or folder that denies the access. Nothing inside a folder without the execute permission can be
+        // examined, so walk up the path until a part's owner and mode can be read.
         for (var part = path; part is not null; part = Path.GetDirectoryName(part))
         {
             if (FileOwnership.Find(part) is not { } obstacle) continue;

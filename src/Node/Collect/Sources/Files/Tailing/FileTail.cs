@@ -215,6 +215,11 @@ internal sealed class FileTail : IAsyncDisposable
 
     private async Task FollowAsync(CancellationToken cancel)
     {
+        // After it has found the files that were rotated while Weir was stopped, the tail repeats these steps:
+        // 1. Apply rotations, so that the list of open files matches the path.
+        // 2. Read the files, oldest first. After any progress, go back to step 1.
+        // 3. Once caught up, release held lines, and close the files that are finished.
+        // 4. End if the path is no longer a target, or else sleep until the file changes.
         var isRecovered = await FinishRecoveryAsync(cancel);
         if (!isRecovered)
         {

@@ -126,7 +126,8 @@ internal static class RefusalText
         return answer with { Detail = FaultText.Cut(text, PushAnswer.DetailMax), LongDetail = text };
     }
 
-    /// <summary>The entries of the stream that a 429 for the stream limit names.</summary>
+    /// <summary>Loki's 429 for the stream limit names one stream that it did not create. Returns the indices of that
+    /// stream's entries, or none if the text names no stream of this request.</summary>
     public static int[] FindNewStream(string detail, PushEntries entries, int[] part) =>
         AnswerText.Between(detail, "create stream {", "}, reduce") is { } labels
             ? new SentStreams(entries, part).Find($"{{{labels}}}") : [];

@@ -16,9 +16,11 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
     /// failure of a tenth of the series once in 850 times, and takes 10 s at 150 ms per request.</summary>
     private const int SpotSeries = 64;
 
-    /// <summary>The number of series in a spot check whose newest samples are probed too, not only the oldest. Once a
-    /// push has passed one spot check, further ones have this size.</summary>
+    /// <summary>A spot check probes the oldest sample of each series, and the newest samples of this many.</summary>
     private const int ThoroughSeries = 8;
+
+    /// <summary>The number of series in a spot check after an earlier one of the same push has passed.</summary>
+    private const int LaterSpotSeries = ThoroughSeries;
 
     /// <summary>The most series of a push that are checked one by one. The samples of further series are
     /// unconfirmed.</summary>
@@ -82,7 +84,7 @@ internal sealed class RepeatCheck(PushEntries entries, SampleRequests requests, 
                 isUnstored = !isRetaken && !await HasAnyNewestAsync(spot[..ThoroughSeries], cancel);
                 if (!isUnstored)
                 {
-                    _spotSeries = ThoroughSeries;
+                    _spotSeries = LaterSpotSeries;
                     NoteRepeated(RejectionSearch.Join(all));
                     return new Remainder([others], MayBeStored: true);
                 }
