@@ -149,7 +149,7 @@ internal sealed class ParkedQueues(
             queue.IsTaken = false;
             if (queue.Note.Queue == 0)
             {
-                End(queue); // queues in the style of Weir 0.1 are not reused
+                End(queue); // a queue without a number is named after one parking, and is not reused
                 return;
             }
 
@@ -199,7 +199,7 @@ internal sealed class ParkedQueues(
         if (known is null)
         {
             // An unknown queue's note comes from an earlier owner that did not know that it had lost the shard. Keep it
-            // only if it is from Weir 0.1, which may have had another number of shards.
+            // only if its queue has no number, because such a note may date from another number of shards.
             if (_isOwned && note.Queue > 0) return false;
             _all.Add(known = new ParkedQueue(name, note));
         }

@@ -1,5 +1,6 @@
 using Weir.Node.Deliver.Spool;
 using Weir.Node.Deliver.Store.Parts;
+using Weir.Node.Migrations;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Routing.Foundation.Faults;
@@ -32,7 +33,7 @@ internal sealed class StoreMaintenance : IDisposable
     private readonly PartCatalog _catalog;
     private readonly StoreRecovery _recovery;
     private readonly StoreEviction _eviction;
-    private readonly FileCompaction _compaction;
+    private readonly StoreFileConversion _conversion;
     private readonly Func<long> _getNow;
     private readonly Func<long> _getKeptFrom;
     private readonly MaintenanceStep _opening;
@@ -56,7 +57,12 @@ internal sealed class StoreMaintenance : IDisposable
         _getNow = getNow;
         _getKeptFrom = getKeptFrom;
         _eviction = new StoreEviction(catalog, shortHistory);
-        _compaction = new FileCompaction(catalog);
+        _conversion = new StoreFileConversion(catalog.Path, StoreFile.Schema)
+        {
+            Checkpoint = () => catalog.UseFile(file => file.Checkpoint()),
+            MarkDamaged = MarkDamaged,
+            SwapFile = catalog.SwapFile,
+        };
         _opening = new("open its file", TryOpen, getNow) { DelayMax = MaintenanceStep.DelayMin };
         _expiry = new("delete expired lines", TryExpire, getNow);
         _merging = new("merge lines", TryMerge, getNow);
@@ -73,7 +79,7 @@ internal sealed class StoreMaintenance : IDisposable
             new("delete its damaged file", TryExpireDamage, getNow),
             new("recover lines", TryRecover, getNow) { CleanUp = recovery.Dispose },
             new("rebuild a summary", TryRebuildSummary, getNow),
-            new("convert its file", TryCompact, getNow) { CleanUp = _compaction.Dispose },
+            new("convert its file", TryConvert, getNow) { CleanUp = _conversion.Dispose },
         ];
     }
 
@@ -153,7 +159,7 @@ internal sealed class StoreMaintenance : IDisposable
         const int PushOverheadBytes = 64 << 10;
         lock (_gate)
         {
-            if (_compaction.Discard()) return true;
+            if (_conversion.Discard()) return true;
             // If the database has enough free pages, it is the write-ahead log that lacks room, and removing lines
             // would not help.
             if (_catalog.Measure().FreeBytes > 2L * bytes + PushOverheadBytes || _catalog.Bytes < bytes) return false;
@@ -192,7 +198,7 @@ internal sealed class StoreMaintenance : IDisposable
         var unmerged = _catalog.List().Where(IsSealed).ToList();
         var isMerging = unmerged.Exists(part => part.LastPush <= _catalog.LastLoadedPush);
         if (!isMerging && _catalog.Measure().CanShrink) return null;
-        var remaining = isMerging ? unmerged.Sum(part => part.Bytes) : _catalog.Bytes - _compaction.CopiedBytes;
+        var remaining = isMerging ? unmerged.Sum(part => part.Bytes) : _catalog.Bytes - _conversion.CopiedBytes;
         return new StoreConversion(isMerging ? "merging" : "shrinking", Math.Max(0, remaining), _note is not null);
     }
 
@@ -204,7 +210,7 @@ internal sealed class StoreMaintenance : IDisposable
         {
             _rewriter?.Dispose();
             _rewriter = null;
-            _compaction.Dispose();
+            _conversion.Dispose();
             _recovery.Dispose();
         }
     }
@@ -326,14 +332,27 @@ internal sealed class StoreMaintenance : IDisposable
         return block is not null;
     }
 
-    private bool TryCompact()
+    private bool TryConvert()
     {
-        var isDone = _catalog.Measure().CanShrink;
-        var missing = isDone ? 0 : _compaction.MeasureMissingBytes();
-        _pause = missing > 0 ? NodeFaults.StoreConversionPaused.Create().With("missing", missing) : null;
-        if (isDone || missing > 0) return false;
-        _compaction.Step(_catalog.List());
+        _pause = null;
+        var space = _catalog.Measure();
+        if (space.CanShrink) return false;
+        var free = new DriveInfo(_catalog.Path).AvailableFreeSpace + _conversion.CopiedBytes;
+        var missing = StoreLimits.MeasureMissingBytes(space.UsedBytes, free);
+        if (missing > 0)
+        {
+            _pause = NodeFaults.StoreConversionPaused.Create().With("missing", missing);
+            return false;
+        }
+
+        _conversion.Step();
         return true;
+    }
+
+    private void MarkDamaged(long blockId)
+    {
+        foreach (var block in _catalog.List().OfType<StoreBlock>().Where(block => block.Id == blockId))
+            _catalog.MarkDamaged(block);
     }
 
     private Fault? FindNote()

@@ -170,8 +170,8 @@ internal static class NodeFaults
 
     public static readonly FaultKind StoreConversionPaused = new("node.store_conversion_paused", FaultLevel.Note)
     {
-        Meaning = "The store of an earlier release has to be copied once before its file can shrink, and the disk has "
-            + "no room for the copy. All lines remain searchable.",
+        Meaning = "A store that was created without SQLite's `auto_vacuum` has to be copied once before its file can "
+            + "shrink, and the disk has no room for the copy. All lines remain searchable.",
         Cause = "the store cannot shrink its file, because the disk needs {missing:bytes} more free space for a copy",
         Remedy = "free space on the disk, or lower --store.max-bytes; the conversion continues by itself",
     };

@@ -24,7 +24,7 @@ internal sealed class BlockTable(SqliteDatabase database)
     private readonly SqliteStatement _read = database.Prepare("SELECT body FROM sections WHERE id = ?");
 
     /// <summary>Returns an SQL condition that selects the block's rows in the table <c>sections</c>.</summary>
-    public static string SelectSections(StoreBlock block) =>
+    private static string SelectSections(StoreBlock block) =>
         $"id >= {block.Id * SectionsMax} AND id < {(block.Id + 1) * SectionsMax}";
 
     /// <returns>All blocks in their order of arrival. Their sections are not loaded.</returns>

@@ -20,8 +20,8 @@ internal readonly record struct StoredPush(long Id, string Tenant, long Oldest, 
     public static long GetArrival(long id) => id > 0 ? id : (id + (1L << 62)) >> 20;
 }
 
-/// <summary>The head of the store: recent pushes as they arrived, in the tables that every release reads. Not
-/// thread-safe; the caller opens transactions.</summary>
+/// <summary>The head of the store: recent pushes as they arrived. Not thread-safe; the caller opens
+/// transactions.</summary>
 internal sealed class PushTable(SqliteDatabase database, LabelSets labelSets)
 {
     public const string Schema =

@@ -1,4 +1,5 @@
 using Weir.Node.Deliver.Spool;
+using Weir.Node.Migrations;
 using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 
@@ -36,8 +37,7 @@ internal sealed class StoreFile : IDisposable
             // Do not verify a file that is not converted yet. All its lines are still in the table of pushes, which is
             // too large to check at each start.
             if (CanShrink && !IsNew) StoreCheck.VerifyTables(_database);
-            // Delete the separate index that a file without blocks can have.
-            foreach (var ending in (string[])["-index", "-index-wal", "-index-shm"]) File.Delete(path + ending);
+            StoreFileConversion.DeleteIndex(path);
             _database.Execute(
                 $"""
                 PRAGMA journal_mode = WAL;

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Weir.Node.Migrations;
 using Weir.Node.Watch.Alerting.Evaluation;
 using Weir.Node.Watch.Alerting.Rules;
 using Weir.Protocol.Cluster;
@@ -44,7 +45,7 @@ internal sealed class AlertState
         var now = ReadClock();
         var skewMs = CountCollector.GetSkewMs(_memory.SavedAt, now);
         if (skewMs < 0) _memory.Shift(skewMs);
-        OlderAlerting.Upgrade(stored, now);
+        AlertSnapshots.Upgrade(stored, now);
     }
 
     /// <summary>Wakes the loop that evaluates and saves.</summary>
@@ -313,7 +314,6 @@ internal sealed class AlertState
             var received = new AlertMemory(other) { Kinds = own.Kinds };
             var skewMs = CountCollector.GetSkewMs(sentAt, now);
             if (skewMs != 0) received.Shift(skewMs);
-            OlderAlerting.Upgrade(other, now);
             own.Kinds.Merge(other.Kinds?.Recent ?? []);
 
             var openHere = AlertMerge.DescribeOpen(own.Snapshot);

@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Text;
+using Weir.Node.Migrations;
 using Weir.Node.Watch.HostChecks.Model;
 using Weir.Protocol.Cluster;
 
@@ -17,13 +18,7 @@ internal sealed class RecordFile(string? folder, string address)
     {
         var record = Load(EngineRecord.Parser, stored => stored.Format == Format);
         if (record is null) return new EngineRecord { Format = Format };
-        // A record can have a successful exit only for the container. Copy it to the service.
-        foreach (var finished in record.Containers.Values.Where(container => container.ExitReason == "finished"))
-        {
-            var service = record.FindService(finished.GetServiceKey());
-            if (service?.LastExitAt == finished.ExitAt) service.FinishedAt = finished.ExitAt;
-        }
-
+        EngineRecords.Upgrade(record);
         return record;
     }
 }
