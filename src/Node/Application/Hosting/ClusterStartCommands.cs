@@ -98,8 +98,6 @@ internal static class ClusterStartCommands
             StorageFolder.CloseWhatIsMade();
             SpoolLock.Check(settings.SpoolPath);
             StorageFolder.Prepare(settings.StoragePath, log);
-            if (!isWriter && !StorageFolder.HasJoined(settings.StoragePath))
-                SystemLogChoice.MarkBeforeJoin(settings.StoragePath, settings.SpoolPath);
             var enrolled = await enrol(settings, cancel);
             await streams.Output.WriteLineAsync(enrolled.Message);
             var edits = new JoinEdits(settings, UnusedVariables.ReadEnvironment(), enrolled.Writers);

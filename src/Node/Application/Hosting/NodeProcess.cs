@@ -53,7 +53,6 @@ internal sealed class NodeProcess(
         new(Environment.GetEnvironmentVariable, Path.Exists, TimeProvider.System);
 
     private volatile string _unready = "the configuration is not loaded yet";
-    private bool _wasStandalone;
     private ConfigurationState? _state;
     private VariableReport? _variables;
 
@@ -136,7 +135,6 @@ internal sealed class NodeProcess(
         StorageFolder.Prepare(settings.StoragePath, log);
         if (early is null) SystemLogChoice.Record(settings.StoragePath, settings.SpoolPath, SystemLogChoice.IsReadable);
         await before.FollowAsync();
-        _wasStandalone = !StorageFolder.HasJoined(settings.StoragePath);
         var member = await MembershipFinder.FindAsync(settings.StoragePath, settings.Fleet, log, _time, stop.Token);
         if (managed is not null && member is not { IsWriter: false }) throw new IOException(ManagedWiring.HostsOnly);
         // Executes the writer binary instead, unless this binary can be a writer.
@@ -210,8 +208,6 @@ internal sealed class NodeProcess(
         BuiltNode node, NodeEvents events, ConfigurationState state, AdminServer server, AdminAccess access,
         LogStore? store, CancellationToken stop)
     {
-        if (IsBuiltIn() && (_wasStandalone || !settings.IsHost))
-            SystemLogChoice.MarkIfCollected(settings.StoragePath, node.Delivery.Positions.List);
         var configuration = new LiveConfiguration(node, state, remote, access, () => Read(server, access), _time);
         RegisterMetrics(configuration);
 

@@ -1,7 +1,5 @@
 using Weir.Node.Deliver.Spool;
 using Weir.Node.OperatingSystem.Linux;
-using Weir.Protocol.Batches;
-using Weir.Routing.Delivery.Destinations;
 
 namespace Weir.Node.Operate.Configuration;
 
@@ -12,9 +10,6 @@ internal static class SystemLogChoice
     public const string Syslog = "/var/log/syslog";
 
     private const int MarkVersion = 1;
-
-    /// <summary>The ids of two components of the <see cref="BuiltInConfiguration"/>.</summary>
-    private const string Source = "loki.source.file.syslog", Destination = "loki.write.default";
 
     /// <summary>The possible system logs, in order of preference. Where both exist, as on Debian 11, the second is a
     /// subset of the first.</summary>
@@ -40,38 +35,6 @@ internal static class SystemLogChoice
         if (!sendsToOwnStore) return null;
         Mark(storagePath);
         return path;
-    }
-
-    /// <summary>Writes the mark for a node whose last run collected the system log without writing one. An upgrade and
-    /// a new destination can then come with the same restart.</summary>
-    /// <remarks>Call it before the configuration is loaded. Do not call it for a host that joined before this run: its
-    /// positions look the same, although it stopped collecting when it joined.</remarks>
-    /// <param name="listPositions">Lists the stored positions of a component.</param>
-    public static void MarkIfCollected(string storagePath, Func<string, IEnumerable<SourcePosition>> listPositions)
-    {
-        var path = ReadChoice(storagePath);
-        if (path is null || IsMarked(storagePath)) return;
-        var wasRead = listPositions(Source)
-            .Any(position => position.Source.Key.StartsWith(path, StringComparison.Ordinal));
-        // The position outlives the source. A second endpoint shows that the node has already left its embedded store,
-        // and no longer collects the log.
-        if (wasRead && EndpointHistory.CountNames(listPositions(Destination)) == 1) Mark(storagePath);
-    }
-
-    /// <summary>Like <see cref="MarkIfCollected"/>, for a stopped node that is about to join a fleet.</summary>
-    public static void MarkBeforeJoin(string storagePath, string spoolPath)
-    {
-        if (ReadChoice(storagePath) is null || IsMarked(storagePath)) return;
-        try
-        {
-            using var spool = StoppedSpool.Open(spoolPath);
-            var positions = spool.ReadPositions().ToLookup(position => position.Source.Component);
-            MarkIfCollected(storagePath, component => positions[component]);
-        }
-        catch (IOException)
-        {
-            // A missing or damaged spool has no evidence, and must not prevent the join.
-        }
     }
 
     public static bool IsReadable(string path)

@@ -22,10 +22,6 @@ internal sealed class EndpointHistory(string component, ISourcePositions positio
         .Where(note => note.Source.Key.StartsWith(KeyPrefix, StringComparison.Ordinal))
         .ToDictionary(note => note.Source.Key[KeyPrefix.Length..], note => (note.Context, note.Offset == Shared));
 
-    /// <summary>Counts the endpoints that a destination has ever had, from its stored positions.</summary>
-    public static int CountNames(IEnumerable<SourcePosition> stored) =>
-        stored.Count(note => note.Source.Key.StartsWith(KeyPrefix, StringComparison.Ordinal));
-
     /// <summary>Lists the former names of an endpoint, under which it may still have a backlog.</summary>
     /// <param name="all">All configured endpoints, including this one.</param>
     public IReadOnlyList<string> FormerNamesOf(IEndpointOptions endpoint, IReadOnlyList<IEndpointOptions> all)

@@ -1,5 +1,4 @@
 using Weir.Node.Operate.Configuration;
-using Weir.Protocol.Batches;
 
 namespace Weir.Node.Tests.Operate.Configuration;
 
@@ -48,24 +47,5 @@ public sealed class SystemLogChoiceTests : IDisposable
 
         Assert.Equal(isCollected, text.Contains("\"/var/log/syslog\"", StringComparison.Ordinal));
         Assert.Equal(isCollected, text.Contains("__path_exclude__", StringComparison.Ordinal));
-    }
-
-    /// <param name="key">The stored position of the source. A node that never collected the log has none.</param>
-    /// <param name="endpoints">All endpoints that the earlier release has had.</param>
-    [Theory]
-    [InlineData("/var/log/syslog@0@1", "store", true)]
-    [InlineData("/var/log/syslog@0@1", "store loki", false)]
-    [InlineData("watched since", "loki", false)]
-    public void An_upgrade_with_a_new_destination_keeps_only_a_system_log_that_was_still_collected(
-        string key, string endpoints, bool isCollected)
-    {
-        SystemLogChoice.Record(_storage.FullName, Path.Combine(_storage.FullName, "spool"), _ => true);
-        var stored = endpoints.Split(' ').Select(name => new SourceKey("loki.write.default", $"endpoint {name}"))
-            .Append(new SourceKey("loki.source.file.syslog", key))
-            .ToLookup(source => source.Component, source => new SourcePosition(source, 0, ""));
-
-        SystemLogChoice.MarkIfCollected(_storage.FullName, component => stored[component]);
-
-        Assert.Equal(isCollected, SystemLogChoice.Select(_storage.FullName, sendsToOwnStore: false) is not null);
     }
 }
