@@ -283,16 +283,11 @@ def upgrade():
     run("dpkg", "--purge", "weir")
     shell("systemctl start earlier")
     install("/root/weir-former.deb")
-    was_sending = "withholds_unit_findings" in get("alerts")
     run("dpkg", "-i", "/root/weir.deb")
     await_watch()
     shell("systemctl start backup")
     expect("after an upgrade, an earlier failure is no finding", list_findings, [("backup", "UnitFailed")])
     expect("but it is listed", list_troubles, {"earlier": "failed", "backup": "failed"})
-    if not was_sending:
-        check("nothing is sent without a request", get("alerts")["withholds_unit_findings"] and not list_sent())
-        run("sed", "-i", "s/host_checks { }/host_checks { units = true }/", "/etc/weir/config.alloy")
-        systemctl("reload weir")
     expect("a new failure is sent", list_sent, {"backup"})
 
 

@@ -53,10 +53,6 @@ internal sealed record AlertsAnswer(
     /// <summary>Findings about workloads are requested, but no node watches them.</summary>
     public bool LacksWorkloadWatcher { get; init; }
 
-    /// <summary>systemd units are checked, but their findings are not sent. This happens if the alert state lacks
-    /// <c>sends_unit_findings</c>, until the operator turns on <c>units</c>.</summary>
-    public bool WithholdsUnitFindings { get; init; }
-
     /// <summary>The notes from <see cref="FindingNotes"/>, which explain how findings are sent.</summary>
     public IReadOnlyList<string>? NotesOnFindings { get; init; }
 

@@ -75,7 +75,6 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             UnroutedRules = tenants is not null ? 0
                 : settings.Rules.Count(rule => !settings.Receivers.Exists(receiver => receiver.MayAccept(rule))),
             UnroutedAlerts = tenants is not null ? [] : [.. settings.FindUnrouted(shown.Active)],
-            WithholdsUnitFindings = !state.SendsUnitFindings && platforms.Contains(PlatformKind.Systemd),
             ChecksContainers = platforms.Contains(PlatformKind.Containers),
             ChecksUnits = platforms.Contains(PlatformKind.Systemd),
             ChecksWorkloads = platforms.Contains(PlatformKind.Kubernetes),

@@ -49,14 +49,6 @@ internal sealed class AlertService : IAsyncDisposable
         Context = node;
         _stateFile = new StateFile(Path.Combine(node.Folder, "alerts"), node.Time);
         State = new AlertState(_stateFile.Load(AlertSnapshot.Parser), node.Cluster.Self.Id, node.Time);
-        if (machine?.HasNewStorage == true && !node.IsHost)
-        {
-            // Save at once that the storage was new. If this start fails or is cut short, the next start finds existing
-            // storage, and could not tell it from that of an upgraded node.
-            State.NoteNewStorage();
-            _stateFile.Write(State.Serialize());
-        }
-
         _kindsFile = new StateFile(Path.Combine(node.Folder, "alert-kinds"), node.Time);
         State.MergeKinds(_kindsFile.Load(StoredKinds.Parser), isSaved: true);
         if (node.ClusterFolder is not null)

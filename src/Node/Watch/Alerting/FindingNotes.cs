@@ -1,5 +1,4 @@
 using Weir.Node.Watch.Alerting.Rules;
-using Weir.Node.Watch.HostChecks.Model;
 
 namespace Weir.Node.Watch.Alerting;
 
@@ -17,13 +16,6 @@ internal static class FindingNotes
         {
             yield return "The findings of host checks are not sent. To be notified, configure a receiver, and add "
                 + $"`host` to `{NotifyOn.Variable}` or `host_checks {{ }}` to the `alerting` block.";
-        }
-
-        if (answer.WithholdsUnitFindings && (answer.SendsHostFindings || findings.Exists(IsOfUnit)))
-        {
-            yield return "After an upgrade, the findings about systemd units are sent only on request. To be notified, "
-                + $"add `units` to `{NotifyOn.Variable}` and restart Weir, or add `units = true` to the `host_checks` "
-                + "block.";
         }
 
         if (answer.WithholdsWorkloadFindings)
@@ -58,9 +50,6 @@ internal static class FindingNotes
     private static bool IsRequested(AlertView finding, AlertsAnswer answer)
     {
         if (finding.IsOfWorkload) return answer.ChecksWorkloads == true && !answer.WithholdsWorkloadFindings;
-        return answer.SendsHostFindings && !(answer.WithholdsUnitFindings && IsOfUnit(finding));
+        return answer.SendsHostFindings;
     }
-
-    private static bool IsOfUnit(AlertView finding) =>
-        finding.Check == FindingKind.UnitFailed.Id || finding.Check == FindingKind.UnitCrashing.Id;
 }

@@ -1,6 +1,5 @@
 using Weir.Node.Collect.Metrics.Exporters.Containers;
 using Weir.Node.Collect.Metrics.Exporters.Unix;
-using Weir.Node.Deliver.Spool;
 using Weir.Node.OperatingSystem.Linux;
 
 namespace Weir.Node.Watch.HostChecks;
@@ -22,11 +21,7 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
     /// <summary>The id of the container in which this process runs; "" outside of a container.</summary>
     public string OwnContainer { get; init; } = "";
 
-    /// <summary>No node has run on this storage before.</summary>
-    public bool HasNewStorage { get; init; }
-
-    /// <param name="folder">The spool folder, where the checks keep their state. The spool must not have been opened
-    /// yet.</param>
+    /// <param name="folder">The spool folder, where the checks keep their state.</param>
     public static HostMachine Find(string folder)
     {
         var host = HostFolders.Find();
@@ -35,7 +30,6 @@ internal sealed record HostMachine(string Proc, string HostProc, string Root, Mo
             PoolSizesPath = Path.Combine(folder, PoolSizes.FileName),
             RecordFolder = folder,
             OwnContainer = OwnContainerId.Read(),
-            HasNewStorage = !StoppedSpool.Exists(folder),
         };
     }
 }

@@ -53,6 +53,9 @@ internal static class PreviousRelease
 
     public static void AddFlags(ServiceReport report) => report.HasProjects = true;
 
+    /// <summary>Without the flag, a writer that takes over the evaluation withholds the findings about units.</summary>
+    public static void AddFlags(AlertSnapshot snapshot) => snapshot.SendsUnitFindings = true;
+
     public static void AddFlags(CountReport report)
     {
         report.ListsKinds = true;

@@ -13,19 +13,15 @@ public sealed class UnitAlertTests
     private readonly ManualTime _time = new();
 
     [Theory]
-    [InlineData(true, "host", "", true)]
-    [InlineData(true, "", "host_checks { }", true)]
-    [InlineData(true, "problems", "", false)]
-    [InlineData(false, "host", "", false)]
-    [InlineData(false, "", "host_checks { }", false)]
-    [InlineData(false, "host,units", "", true)]
-    [InlineData(false, "", "host_checks { units = true }", true)]
-    public void A_finding_is_always_listed_and_is_sent_on_new_storage_or_on_request(
-        bool isNew, string topics, string block, bool isSent)
+    [InlineData("host", "", true)]
+    [InlineData("", "host_checks { }", true)]
+    [InlineData("problems", "", false)]
+    [InlineData("units", "", true)]
+    [InlineData("", "host_checks { units = true }", true)]
+    [InlineData("", "host_checks { units = false }", true)]
+    public void A_finding_is_always_listed_and_is_sent_with_those_of_the_host(string topics, string block, bool isSent)
     {
-        var first = new AlertState(new AlertSnapshot(), "w", _time);
-        if (isNew) first.NoteNewStorage();
-        var state = new AlertState(AlertSnapshot.Parser.ParseFrom(first.Serialize()), "w", _time);
+        var state = new AlertState(new AlertSnapshot(), "w", _time);
         Start(state, topics, block);
 
         Judge(state, hasFailed: true);
@@ -37,16 +33,13 @@ public sealed class UnitAlertTests
     }
 
     [Fact]
-    public void A_new_writer_in_an_upgraded_fleet_does_not_begin_to_send()
+    public void A_writer_of_the_last_release_is_told_to_send_the_findings_too()
     {
         var state = new AlertState(new AlertSnapshot(), "w", _time);
-        state.NoteNewStorage();
+
         state.Merge(new AlertSnapshot { SavedAt = 1 }, isFromEvaluator: true, sentAt: 0);
-        Start(state, "host", "");
 
-        Judge(state, hasFailed: true);
-
-        Assert.False(IsDue(state));
+        Assert.True(AlertSnapshot.Parser.ParseFrom(state.Serialize()).SendsUnitFindings);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Weir.Node.Deliver.Store;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery.Counting;
+using Weir.Routing.Foundation.Compatibility;
 
 namespace Weir.Node.Watch.Alerting.Evaluation;
 
@@ -79,6 +80,7 @@ internal sealed class AlertMemory
     public byte[] Serialize()
     {
         Incidents.AssignIds(Snapshot);
+        PreviousRelease.AddFlags(Snapshot);
         Snapshot.Counts.Add(Counts.All);
         StoredFindings.Pack(Snapshot);
         var bytes = Snapshot.ToByteArray();

@@ -53,9 +53,6 @@ internal sealed class HostAlerts(
             else Update(kind, findings[kind.Check]);
         }
 
-        var sendsUnits = options.Units || memory.Snapshot.SendsUnitFindings;
-        foreach (var alert in memory.Snapshot.Active.Values.Where(HostCheckKind.IsOfUnit))
-            alert.IsUnrequested = !sendsUnits;
         _tracker.Trim();
         MentionDeploys();
     }

@@ -72,7 +72,6 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, IReceiverType 
 
     public bool Accepts(AlertRecord alert) => (options.Tenants.Count == 0 || options.Tenants.Contains(alert.Tenant))
         && (!HostCheckKind.IsFinding(alert) || (HostCheckKind.IsOfWorkload(alert) ? TakesWorkloads : TakesFindings))
-        && !alert.IsUnrequested
         && _match.All(label => label.Value is { } pattern && Matches(alert, label.Key, pattern));
 
     /// <summary>Whether the receiver can accept at least some alerts of a rule.</summary>

@@ -28,8 +28,7 @@ public sealed record HostCheckOptions
     [Argument("certificate_days"), Range(Min = "0", Max = "60")]
     public int CertificateDays { get; init; } = 14;
 
-    /// <summary>Sends the findings about systemd units also if the storage is from a release before 0.9.0. On newer
-    /// storage, they are always sent.</summary>
+    /// <summary>Has no effect: the findings about systemd units are always sent with the others.</summary>
     [Argument("units")]
     public bool Units { get; init; }
 
@@ -37,8 +36,8 @@ public sealed record HostCheckOptions
     [Argument("workloads")]
     public bool Workloads { get; init; }
 
-    /// <summary>The options as text, which writers of different releases compare. A newer option therefore appears only
-    /// if it is set.</summary>
+    /// <summary>The options as text, which the writers of a fleet compare. The text of given options must never change,
+    /// so an option that is added appears only if it is set.</summary>
     internal string Digest => $"HostCheckOptions {{ DiskPercent = {DiskPercent}, InodePercent = {InodePercent}, "
         + $"ContainerCrashes = {ContainerCrashes}, ProbeFor = {ProbeFor}, CertificateDays = {CertificateDays} }}"
         + (Units ? " units" : "");

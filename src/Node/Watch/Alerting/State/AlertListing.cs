@@ -17,9 +17,6 @@ internal sealed record AlertListing(
     /// <inheritdoc cref="AlertMemory.HasSeveralTenants"/>
     public bool HasSeveralTenants { get; init; }
 
-    /// <summary>Host notifications, if they are on, include the findings about systemd units.</summary>
-    public bool SendsUnitFindings { get; init; }
-
     /// <summary>New errors, the oldest first.</summary>
     public IReadOnlyList<AlertRecord> Events { get; init; } = [];
 

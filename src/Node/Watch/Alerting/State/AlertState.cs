@@ -81,14 +81,6 @@ internal sealed class AlertState
         Wake.Set();
     }
 
-    /// <summary>Lets the notifications of host checks include systemd units by default. Call this only for new storage:
-    /// an upgraded node may have turned these notifications on before Weir checked units. A writer that joins a fleet
-    /// replaces this value with the fleet's.</summary>
-    public void NoteNewStorage()
-    {
-        lock (_gate) _memory.Snapshot.SendsUnitFindings = true;
-    }
-
     public void StartTerm()
     {
         lock (_gate) _isEvaluating = true;
@@ -169,7 +161,6 @@ internal sealed class AlertState
                 [.. snapshot.Nodes.Values.Where(node => NodeRoster.IsMissing(node, now)).Select(node => node.Clone())])
             {
                 HasSeveralTenants = _memory.HasSeveralTenants,
-                SendsUnitFindings = snapshot.SendsUnitFindings || _settings.HostChecks?.Units == true,
                 WithheldKinds = snapshot.Kinds?.Budgets.Values.Sum(budget => (long)budget.Withheld) ?? 0,
                 Events = [.. snapshot.Events.Select(alert => alert.Clone())],
                 Learning = [.. ofKinds
