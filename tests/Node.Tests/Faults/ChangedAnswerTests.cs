@@ -85,6 +85,25 @@ public sealed class ChangedAnswerTests : FaultTrial
     }
 
     [Fact]
+    public async Task A_url_without_its_path_is_not_held_if_it_was_in_use_before_urls_were_tested()
+    {
+        await using var server = await LoopbackServer.StartAsync(context => AnswerAsync(context, Logs));
+        var configuration = Configure(Logs, new Uri(server.Url, "/"));
+        _otherSite = "OK";
+        await StartWithAsync(configuration);
+        await StopAsync();
+        // The spool now has the endpoint's address and nothing else, as after a run of 0.9.0.
+        File.Delete(Path.Combine(SpoolPath, "settings"));
+
+        await StartWithAsync(configuration);
+        await SendAsync(Logs);
+
+        await UntilAsync("the push and its test", () => server.Seen.Count == 2 && IsEmpty);
+        await UntilAsync("the warning", async () =>
+            await CheckAsync() == 1 && $"{Output}".Contains("endpoint.accepts_anything", StringComparison.Ordinal));
+    }
+
+    [Fact]
     [Provokes("endpoint.accepts_anything")]
     public async Task A_mock_gets_its_data_with_a_warning_that_lasts_until_an_operator_accepts_it()
     {

@@ -114,10 +114,9 @@ internal sealed record NodeSettings(
 
     public bool ServesStore => StoreEnabled ?? (Configuration is null && !IsHost);
 
-    /// <summary>Returns the form of the host name. Without the flag, an existing storage keeps the form that its series
-    /// and streams already have.</summary>
+    /// <summary>Returns the form of the host name. Without the flag, the spool's settings determine it.</summary>
     public HostNameForm FindHostNameForm() => GivenHostNameForm
-        ?? (StoragePath.Length > 0 && SpoolDefaults.KeepsShortHostName(SpoolPath)
+        ?? (StoragePath.Length > 0 && SpoolSettings.Read(SpoolPath).HasShortHostName
             ? HostNameForm.Short : HostNameForm.Full);
 
     /// <summary>Returns a note if an existing storage keeps the node on the short host name, so that its labels differ

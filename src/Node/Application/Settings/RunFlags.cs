@@ -83,7 +83,7 @@ internal sealed class RunFlags
     private readonly Option<string?> _hostNameForm = new("--hostname.form")
     {
         Description = "The host name in labels: full, as in Alloy, or short, which ends at the first dot and ignores "
-            + "HOSTNAME. Default: full, but short with storage that 0.10.0 or an earlier release created.",
+            + "HOSTNAME. Default: full, unless an upgrade has stored short to keep the labels.",
     };
 
     private readonly Option<string> _spool = new("--spool.max-bytes")

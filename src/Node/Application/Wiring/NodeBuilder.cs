@@ -85,6 +85,7 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var copy = OpenCopy(gaps);
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         spool.ReleasePositions(); // free the spool's copy of the positions: the committer has its own now
+        delivery.Successes.ExemptEndpoints = SpoolSettings.Read(Spool.Directory).ExemptEndpoints;
         var links = fleet.Attach(delivery);
         delivery.History = await AuditFiles.OpenHistoryAsync(Spool.Directory, spool, links, Log, time);
         delivery.Shortfalls = AuditFiles.OpenShortfalls(Spool.Directory, Log);

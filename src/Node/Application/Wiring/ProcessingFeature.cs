@@ -22,7 +22,7 @@ internal sealed class ProcessingFeature : Feature
             {
                 GetFileVersion = GetFileVersion,
                 OmitsGeoIpLabels =
-                    !string.IsNullOrEmpty(node.StoragePath) && SpoolDefaults.IsUpgraded(node.StoragePath),
+                    !string.IsNullOrEmpty(node.StoragePath) && SpoolSettings.Read(node.StoragePath).OmitsGeoIpLabels,
             }),
         ["loki.relabel"] = host => new LokiRelabelComponent(host),
         ["loki.secretfilter"] = host => new SecretFilterComponent(

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.Migrations;
 using Weir.Node.OperatingSystem.Linux;
 using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
@@ -53,7 +54,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         SpoolParts Open(FileStream gate)
         {
             var files = ListFiles();
-            if (files.Count == 0 && !File.Exists(_databasePath)) SpoolDefaults.RecordNew(options.Directory);
+            if (files.Count == 0 && !File.Exists(_databasePath)) SettingsMigration.Run(options.Directory, index: null);
             var database = Hold(OpenDatabase(SaltOf(files), out var isNew));
             var reserve = database.Reserve(_databasePath);
             var salt = (uint)database.Number("SELECT salt FROM spool");
@@ -81,12 +82,25 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
             var reader = Hold(new SpoolReader(SqliteDatabase.Open(_databasePath), segments));
             var budget = new SpoolBudget(options, events);
             budget.Measure(segments.Bytes);
+            MigrateSettings(database);
             // Opening the file erases released lines, so it must follow FreeSpace, which makes their release durable.
             var lines = Hold(OpenHeld(database, index, isNew));
             var positions = reader.ReadPositions().Select(lines.AddTo).ToList();
             return new SpoolParts(
                 gate, database, segments, index, holes, reader, new LedgerReader(_databasePath), marks, positions,
                 budget, reserve, lines);
+        }
+    }
+
+    private void MigrateSettings(SqliteDatabase database)
+    {
+        try
+        {
+            SettingsMigration.Run(options.Directory, database);
+        }
+        catch (IOException fault) when (LinuxFile.IsFull(fault))
+        {
+            // A full disk must not prevent the start. The labels stay the same, and the next start tries again.
         }
     }
 

@@ -140,9 +140,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         var settings = settingsOf([.. endpoints.Select(one => one.Settings)]);
         if (RemembersNames)
         {
-            var urls = endpoints.Where(open => open.Settings.Url is not null).ToList();
-            Delivery.Successes.Configure(Id, urls.ConvertAll(open => open.Settings.Url!),
-                urls.Where(open => _history.Knows(open.Options)).Select(open => open.Settings.Url!));
+            Delivery.Successes.Configure(Id, endpoints.Where(open => open.Settings.Url is not null)
+                .Select(open => (open.Settings.Url!, EndpointName.AddressOf(open.Options))));
             _history.Note(all);
             settings = settings with
             {
@@ -267,7 +266,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             var facts = endpoint.Url?.History.Read(endpoint.Url);
             if (facts?.IsUnverified != true) continue;
             var fault = ReceiverProbe.ReportAcceptsAnything(endpoint);
-            var isNote = facts.Value.IsUpgraded && !endpoint.Url!.IsRoot;
+            var isNote = facts.Value.IsExempt && !endpoint.Url!.IsRoot;
             yield return isNote ? fault with { Level = FaultLevel.Note } : fault;
         }
     }

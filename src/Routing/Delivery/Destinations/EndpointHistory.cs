@@ -35,13 +35,6 @@ internal sealed class EndpointHistory(string component, ISourcePositions positio
         return [.. names.Except(all.Select(EndpointName.Of)).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Whether an earlier configuration had the endpoint's address.</summary>
-    public bool Knows(IEndpointOptions endpoint)
-    {
-        var address = EndpointName.AddressOf(endpoint);
-        return _addresses.Values.Any(note => note.Address == address);
-    }
-
     /// <summary>Records the names and addresses of the endpoints that are configured now.</summary>
     public void Note(IReadOnlyList<IEndpointOptions> all)
     {

@@ -30,6 +30,10 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
     /// <summary>Raised, outside the lock, when a test has changed whether delivery to a URL is unverified.</summary>
     public event Action? Tested;
 
+    /// <summary>The endpoints whose lanes no test holds, by destination and address. Set it before the first
+    /// configuration is applied.</summary>
+    public IReadOnlyCollection<(string Destination, string Address)> ExemptEndpoints { get; set; } = [];
+
     /// <inheritdoc cref="SuccessRows.ShareWith"/>
     /// <param name="share">Receives the current rows and every later change. It is called under the lock.</param>
     public void ShareWith(Action<SuccessRow> share)
@@ -44,16 +48,14 @@ internal sealed class SuccessHistory(ISourcePositions positions, TimeProvider ti
     }
 
     /// <summary>Registers the URLs of a destination when its configuration is applied.</summary>
-    /// <param name="earlier">The destination's URLs that an earlier configuration also had.</param>
-    public void Configure(string destination, IReadOnlyList<KnownUrl> urls, IEnumerable<KnownUrl> earlier)
+    /// <param name="urls">Each URL, with the address of its endpoint.</param>
+    public void Configure(string destination, IEnumerable<(KnownUrl Url, string Address)> urls)
     {
-        if (urls.Count == 0) return;
         lock (_gate)
         {
-            if (_rows.TryMarkConfigured(destination))
-                foreach (var url in earlier) _rows.SetUpgraded(url);
-            foreach (var url in urls)
+            foreach (var (url, address) in urls)
             {
+                if (ExemptEndpoints.Contains((destination, address))) _rows.SetExempt(url);
                 var facts = _rows.Read(url);
                 var usual = facts.Record?.Usual;
                 if (usual is not null && SuccessRules.Classify(url, facts, url.Lane, usual) == SuccessKind.Trusted)

@@ -21,7 +21,7 @@ internal sealed class SuccessRows
 
     private const string Component = "endpoint successes";
     private const string Version = "2 ";
-    private const string LocalSuffix = "/configured";
+    private const string ExemptSuffix = "/upgraded";
 
     private readonly ISourcePositions _positions;
     private readonly TimeProvider _time;
@@ -50,7 +50,7 @@ internal sealed class SuccessRows
         // Ignore a recorded free-form body such as "OK", because any website can return it.
         if (former?.Body == SuccessBody.Other) former = null;
         return new UrlFacts(
-            _rows.GetValueOrDefault(url.Key)?.Record, former, test, _rows.ContainsKey($"{url.Key}/upgraded"))
+            _rows.GetValueOrDefault(url.Key)?.Record, former, test, _rows.ContainsKey(url.Key + ExemptSuffix))
         {
             IsFlagged = _rows.GetValueOrDefault($"{url.Key}/flagged")?.Text == Version + "true",
         };
@@ -71,23 +71,14 @@ internal sealed class SuccessRows
 
     public void SetTest(KnownUrl url, UrlTest test) => Set($"{url.Key}/test", Version + test);
 
-    public void SetUpgraded(KnownUrl url) => Set($"{url.Key}/upgraded", Version + "true");
+    public void SetExempt(KnownUrl url) => Set(url.Key + ExemptSuffix, Version + "true");
 
-    /// <returns>False if this node has marked the destination before.</returns>
-    public bool TryMarkConfigured(string destination)
-    {
-        var key = KnownUrl.Hash(destination) + LocalSuffix;
-        if (_rows.ContainsKey(key)) return false;
-        Set(key, Version + "true");
-        return true;
-    }
-
-    /// <summary>Passes the present rows and every later change to a callback, for sharing with the other writers. The
-    /// rows of <see cref="TryMarkConfigured"/> concern only this node, and are left out.</summary>
+    /// <summary>Passes the present rows and every later change to a callback, for sharing with the other
+    /// writers.</summary>
     public void ShareWith(Action<SuccessRow> share)
     {
         _share = share;
-        foreach (var row in _rows.Values.ToList()) Share(row);
+        foreach (var row in _rows.Values.ToList()) share(row);
     }
 
     /// <summary>Applies a row that the writers have agreed on, unless this node's row is newer.</summary>
@@ -104,12 +95,7 @@ internal sealed class SuccessRows
         _changedAtMs = Math.Max(_changedAtMs + 1, _time.GetUtcNow().ToUnixTimeMilliseconds());
         var row = new SuccessRow(key, text, _changedAtMs);
         Store(row);
-        Share(row);
-    }
-
-    private void Share(SuccessRow row)
-    {
-        if (!row.Key.EndsWith(LocalSuffix, StringComparison.Ordinal)) _share?.Invoke(row);
+        _share?.Invoke(row);
     }
 
     private void Store(SuccessRow row)

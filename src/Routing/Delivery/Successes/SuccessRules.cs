@@ -45,8 +45,8 @@ internal enum SuccessKind : byte
 
 /// <summary>The stored history of a URL.</summary>
 /// <param name="Former">The success response that the URL's endpoint has had, at this or an earlier URL.</param>
-/// <param name="IsUpgraded">A release without these tests has run with this URL.</param>
-internal readonly record struct UrlFacts(SuccessRecord? Record, SuccessShape? Former, UrlTest Test, bool IsUpgraded)
+/// <param name="IsExempt">The URL was in use without a test, so no test holds its lanes.</param>
+internal readonly record struct UrlFacts(SuccessRecord? Record, SuccessShape? Former, UrlTest Test, bool IsExempt)
 {
     /// <summary>Whether the URL has accepted the invalid request of <c>weir doctor</c>. A 204 does not refute that, so
     /// the flag stays until a test is rejected.</summary>
@@ -77,7 +77,7 @@ internal static class SuccessRules
 
         if (shape.Status == NoContent || shape.Body == SuccessBody.Message) return SuccessKind.Trusted;
         if (isProven || facts.Test == UrlTest.Abandoned) return SuccessKind.Trusted;
-        if (facts.IsUpgraded) return url.ExpectsNoContent ? SuccessKind.Doubtful : SuccessKind.Trusted;
+        if (facts.IsExempt) return url.ExpectsNoContent ? SuccessKind.Doubtful : SuccessKind.Trusted;
 
         var isNewUrl = record is null && facts.Test == UrlTest.None;
         var hasChanged = isNewUrl && facts.Former is not null && !shape.Matches(facts.Former);

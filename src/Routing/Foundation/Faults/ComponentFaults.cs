@@ -45,10 +45,10 @@ internal static class ComponentFaults
 
     public static readonly FaultKind GeoIpLabelsOff = new("component.geoip_labels_off", FaultLevel.Note)
     {
-        Meaning = "Promtail's `geoip` stage sets labels by itself. On storage from 0.8.0 or earlier, Weir does so only "
-            + "on request, because these labels multiply streams.",
-        Cause = "the geoip stage does not set Promtail's geoip_* labels, because this storage is from Weir 0.8.0 or "
-            + "earlier, and they would multiply its streams",
+        Meaning = "Promtail's `geoip` stage sets labels by itself. This node did not before an upgrade, so it sets "
+            + "them only on request, because these labels multiply streams.",
+        Cause = "the geoip stage does not set Promtail's geoip_* labels, because this node did not set them before an "
+            + "upgrade, and they would multiply its streams",
         Remedy = "to get the labels, write `set_labels = \"always\"` in the stage; to keep the streams and end this "
             + "note, write `set_labels = \"never\"`",
         PromtailRemedy = "to get the labels, add `set_labels: always` to the stage; to keep the streams and end this "

@@ -187,7 +187,7 @@ internal static class EndpointFaults
     public static readonly FaultKind AcceptsAnything = new("endpoint.accepts_anything", FaultLevel.Warning)
     {
         Meaning = "The endpoint reports success for an invalid request, as another site, a mock or a queueing gateway "
-            + "does. Delivery goes on. For a URL with a path that was configured before 0.10.0, this is a note.",
+            + "does. Delivery goes on. For a URL with a path that an upgrade has exempted, this is a note.",
         Cause = "{subject} also reports success for an invalid request, so it may not store what it is sent",
         Remedy = "check that the data arrives; if not, correct the URL[[, which probably lacks the path {path}]] (what "
             + "was sent until then is not sent again); if it does, run `weir lanes accept {lane}`"

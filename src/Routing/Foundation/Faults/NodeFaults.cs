@@ -111,8 +111,8 @@ internal static class NodeFaults
 
     public static readonly FaultKind ShortHostName = new("node.short_host_name", FaultLevel.Note)
     {
-        Meaning = "Only in `weir doctor` and the log: the storage is from 0.10.0 or earlier, so labels keep the host "
-            + "name of that release, which differs from Alloy's.",
+        Meaning = "Only in `weir doctor` and the log: an upgrade has kept the short host name in labels, which differs "
+            + "from Alloy's.",
         Cause = "labels name this host {subject}, as they did before the upgrade; Alloy and new installations use "
             + "{hostname}[[, and {instance} from HOSTNAME as the instance of exporters]]",
         Remedy = "start Weir with --hostname.form=full to switch, which begins new series and streams, or with "

@@ -33,8 +33,8 @@ public sealed record GeoIpOptions : IStageOptions, IValidated
     public IReadOnlyDictionary<string, string> CustomLookups { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Whether the stage also sets the labels that Promtail sets: <c>never</c>, <c>always</c>, or <c>auto</c>,
-    /// which sets them unless the storage is from Weir 0.8.0 or earlier. In a Promtail file, the default is
-    /// <c>auto</c>.</summary>
+    /// which sets them unless an upgrade has stored <c>never</c> to keep the node's streams. In a Promtail file, the
+    /// default is <c>auto</c>.</summary>
     [Argument("set_labels")]
     public string SetLabels { get; init; } = "never";
 

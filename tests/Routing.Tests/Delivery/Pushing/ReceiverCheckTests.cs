@@ -80,11 +80,11 @@ public sealed class ReceiverCheckTests : LokiTrial, IPushClient
     [Theory]
     [InlineData(true, "ptp", 2)]
     [InlineData(false, "ptttpp", 0)]
-    public void Only_a_url_from_before_the_upgrade_is_never_held(bool isUpgraded, string requests, int unverified)
+    public void Only_the_url_of_an_exempt_endpoint_is_never_held(bool isExempt, string requests, int unverified)
     {
         var url = CreateUrl("/");
-        url.History.Configure("loki.write.a", [url], earlier: isUpgraded ? [url] : []);
-        url.History.Configure("loki.write.a", [url], earlier: [url]);
+        url.History.ExemptEndpoints = [("loki.write.a", "a/"), ("loki.write.b", "b/")];
+        url.History.Configure("loki.write.a", [(url, isExempt ? "a/" : "b/")]);
 
         Play(url, 2, "OK OK OK");
 

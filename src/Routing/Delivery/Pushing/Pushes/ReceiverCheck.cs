@@ -52,7 +52,7 @@ internal sealed class ReceiverCheck(KnownUrl? url, string lane)
 
     /// <summary>Whether the URL is known to accept any request, even an invalid one. The lane then keeps its data, and
     /// sends only test requests.</summary>
-    public bool IsHeld => url?.History.Read(url) is { Test: UrlTest.Held, IsUpgraded: false };
+    public bool IsHeld => url?.History.Read(url) is { Test: UrlTest.Held, IsExempt: false };
 
     /// <summary>Whether the URL is known to accept any request, even an invalid one, but gets the data
     /// nevertheless.</summary>
