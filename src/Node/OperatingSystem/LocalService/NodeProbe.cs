@@ -6,7 +6,7 @@ namespace Weir.Node.OperatingSystem.LocalService;
 /// <summary>Checks whether the server at an address is a Weir node. It sends no credentials.</summary>
 internal static class NodeProbe
 {
-    /// <summary>The route that is requested to recognize a node, because every release has it.</summary>
+    /// <summary>The route that is requested to recognize a node.</summary>
     private const string NodesPath = "/api/v1/nodes";
 
     /// <summary>The response size limit, which is far more than the node list of the largest fleet.</summary>

@@ -7,8 +7,8 @@ using Weir.Routing.Foundation.Metrics;
 namespace Weir.Routing.Cluster.Membership;
 
 /// <summary>The result of a request to a node.</summary>
-/// <param name="Error">A readable error message; "" on success. In every release, a node puts its own name into the
-/// errors that it sends.</param>
+/// <param name="Error">A readable error message; "" on success. A node puts its own name into the errors that it
+/// sends.</param>
 /// <param name="Json">The result as UTF-8 JSON.</param>
 public readonly record struct NodeAnswer(string Error, ReadOnlyMemory<byte> Json)
 {

@@ -45,7 +45,7 @@ internal sealed record EndpointCoverage(
         if (node.HasEarlierLines && IsBefore(node.TopologySinceMs))
             return "a node read them before it joined this cluster, left one, or began to record its endpoints";
         return node.TopologySinceMs + StartSpreadMs < RecordedSinceMs && IsBefore(RecordedSinceMs)
-            ? $"this node has recorded its endpoints only since {Show(RecordedSinceMs)} (an older writer may know more)"
+            ? $"this node has recorded its endpoints only since {Show(RecordedSinceMs)} (another writer may know more)"
             : null;
 
         // Counts are hourly, so the hour of a change counts as before it.

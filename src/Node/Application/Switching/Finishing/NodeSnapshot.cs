@@ -64,7 +64,7 @@ internal sealed class NodeSnapshot
     {
         var unit = await ServiceWait.UntilRunningAsync(await ServiceUnit.ShowAsync(name), ServiceWait.TimeMax, default);
         var address = unit.Address
-            ?? throw new IOException($"{name} runs an older Weir: run `sudo systemctl restart {name}` first");
+            ?? throw new IOException($"{name} reports no address: run `sudo systemctl restart {name}` first");
         using var http = new HttpClient(new ServiceHandler(unit, address, usesToken: true)) { Timeout = AnswerWithin };
         try
         {

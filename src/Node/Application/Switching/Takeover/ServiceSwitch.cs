@@ -40,8 +40,7 @@ internal sealed class ServiceSwitch(IForeignService service, TextWriter output, 
         return await service.KeepTemporaryFilesAsync(async () =>
         {
             var backlog = await service.StopAsync();
-            // If the stop left no StopReceipt, the process was killed or is an older release. Start and stop it once
-            // more.
+            // If the stop left no StopReceipt, as after a kill, start and stop the process once more.
             if (backlog is null && failed.Length == 0 && await StartWeirAsync() is "")
                 backlog = await service.StopAsync();
             if (backlog != 0 && !isForced) return await RefuseAsync(backlog);

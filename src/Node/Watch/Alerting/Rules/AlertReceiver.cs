@@ -19,8 +19,8 @@ internal sealed class AlertReceiver(AlertReceiverOptions options, IReceiverType 
 
     public IReceiverType Type => type;
 
-    /// <summary>The capitalized type name, such as <c>Slack</c>. Hashes use this spelling, because writers of different
-    /// releases compare them.</summary>
+    /// <summary>The capitalized type name, such as <c>Slack</c>. Hashes use this spelling, because the writers of a
+    /// fleet compare them.</summary>
     public string TypeId => char.ToUpperInvariant(type.Name[0]) + type.Name[1..];
 
     /// <summary>The receiver's URL, which must be treated as a secret.</summary>

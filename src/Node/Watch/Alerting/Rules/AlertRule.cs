@@ -34,8 +34,8 @@ internal sealed record AlertRule(string Name, RuleExpression Expression)
         : $"{Amount.Of(form.Count, "line")} in {Amount.Time(form.Window)}"
             + $"{(form.By.Count > 0 ? $" by {string.Join(", ", form.By)}" : "")}: {form.Filter}";
 
-    /// <summary>A hash of the rule's id, expression, durations, counters and annotations. Writers of different releases
-    /// compare it.</summary>
+    /// <summary>A hash of the rule's id, expression, durations, counters and annotations. The writers of a fleet
+    /// compare it, so it must never change for a given rule.</summary>
     public string Digest => Hash([
         Id, Expression.Text, $"{For} {KeepFiringFor}", .. Expression.Counters.Select(counter => counter.Id),
         .. Annotations.Where(one => one.Key != ConditionAnnotation).Select(one => one.Key + one.Value.Text)]);
