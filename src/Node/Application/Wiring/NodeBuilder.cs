@@ -85,10 +85,8 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         await using var copy = OpenCopy(gaps);
         await using var delivery = new NodeDelivery(spool, Labels, Events, time, Random.Shared, fleet.Route);
         spool.ReleasePositions(); // free the spool's copy of the positions: the committer has its own now
-        delivery.Successes.ExemptEndpoints = SpoolSettings.Read(Spool.Directory).ExemptEndpoints;
         var links = fleet.Attach(delivery);
-        delivery.History = await AuditFiles.OpenHistoryAsync(Spool.Directory, spool, links, Log, time);
-        delivery.Shortfalls = AuditFiles.OpenShortfalls(Spool.Directory, Log);
+        await ReadDeliveryFilesAsync(delivery, spool, links);
         copy?.Follow(delivery, new OwnEndpoint(Address, links.Roles));
         await using var maintenance =
             Store is null ? null : new MaintenanceLoop(Store, delivery.Supervisor, Log, time);
@@ -136,6 +134,13 @@ internal sealed record NodeBuilder(ProcessLog Log, NodeEvents Events, SpoolOptio
         };
         shown.AddRange(() => node.FailedTasks, () => alerts?.Shown ?? [], () => ListStoreNotes(copy));
         return await cluster.Exits.WatchAsync(() => use(node));
+    }
+
+    private async Task ReadDeliveryFilesAsync(NodeDelivery delivery, SqliteSpool spool, ClusterLinks links)
+    {
+        delivery.Successes.ExemptEndpoints = SpoolSettings.Read(Spool.Directory).ExemptEndpoints;
+        delivery.History = await AuditFiles.OpenHistoryAsync(Spool.Directory, spool, links, Log, Time);
+        delivery.Shortfalls = AuditFiles.OpenShortfalls(Spool.Directory, Log);
     }
 
     private LocalCopy? OpenCopy(StoreGaps gaps)

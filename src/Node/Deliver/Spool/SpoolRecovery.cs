@@ -54,8 +54,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         SpoolParts Open(FileStream gate)
         {
             var files = ListFiles();
-            if (files.Count == 0 && !File.Exists(_databasePath)) SettingsMigration.Run(options.Directory, index: null);
-            var database = Hold(OpenDatabase(SaltOf(files), out var isNew));
+            var database = Hold(OpenDatabase(files, out var isNew));
             var reserve = database.Reserve(_databasePath);
             var salt = (uint)database.Number("SELECT salt FROM spool");
             var numberNext = files.Count == 0 ? 1 : files[^1].Number + 1;
@@ -158,8 +157,10 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         }
     }
 
-    private SqliteDatabase OpenDatabase(uint saltOfNew, out bool isNew)
+    private SqliteDatabase OpenDatabase(List<Segment> files, out bool isNew)
     {
+        if (files.Count == 0 && !File.Exists(_databasePath)) SettingsMigration.Run(options.Directory, index: null);
+        var saltOfNew = SaltOf(files);
         try
         {
             return OpenSound(saltOfNew, out isNew);

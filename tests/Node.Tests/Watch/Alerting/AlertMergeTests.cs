@@ -121,7 +121,8 @@ public sealed class AlertMergeTests
         }
 
         Assert.Equal(later > 0 && days == 0, _winner.Snapshot.Closed.Count > 0);
-        _winner.FailOver(change: snapshot => _ = isOlderRelease ? AsOlderRelease(snapshot) : snapshot);
+        if (isOlderRelease) _winner.Restart(downSeconds: 0, snapshot => AsOlderRelease(snapshot));
+        else _winner.FailOver();
         _winner.Sent.Clear();
 
         Merge(isOlderRelease ? AsOlderRelease(outdated) : outdated);

@@ -239,7 +239,7 @@ public sealed class IncidentTests
         fleet.Run(60);
         fleet.Delivered.Clear();
 
-        fleet.FailOver(downSeconds: 10, Downgrade);
+        fleet.Restart(downSeconds: 10, Downgrade);
         fleet.Run(200);
 
         Assert.Empty(fleet.Delivered);

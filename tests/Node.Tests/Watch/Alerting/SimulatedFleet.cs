@@ -132,6 +132,18 @@ internal sealed class SimulatedFleet : IHostInventory
         TakeOver(Clock.Offset, change);
     }
 
+    /// <summary>This writer starts again, and loads its file.</summary>
+    public void Restart(int downSeconds, Action<AlertSnapshot> changeFile)
+    {
+        Time.Advance(TimeSpan.FromSeconds(downSeconds));
+        var snapshot = AlertSnapshot.Parser.ParseFrom(_saved);
+        changeFile(snapshot);
+        State = new AlertState(snapshot, Self, Clock);
+        State.MergeKinds(StoredKinds.Parser.ParseFrom(_savedKinds), isSaved: true);
+        State.StartTerm();
+        Edit(_rules);
+    }
+
     /// <summary>Another writer continues from the last save.</summary>
     /// <param name="offset">Of its clock.</param>
     public void TakeOver(TimeSpan offset, Action<AlertSnapshot>? change = null)
