@@ -7,6 +7,7 @@ using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Logging;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Loki;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Tailing;
@@ -174,6 +175,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         if (LabelText.TryParse(line.Stream.Span, labels, out _))
             foreach (var (name, value) in labels) json.WriteString(name, value);
         json.WriteEndObject();
+        if (!line.Metadata.IsEmpty) WriteFields(json, line.Metadata.Span);
         var stream = _labelSets.Of([.. labels]);
         json.WriteString("service", ServiceName.Of(stream));
         Write(json, names.Get(stream, line.Pod));
@@ -200,6 +202,17 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         var line = piece.Lines[index];
         var next = piece.Lines[index + 1];
         return next.Entry == line.Entry && next.Destination == line.Destination;
+    }
+
+    private static void WriteFields(Utf8JsonWriter json, ReadOnlySpan<byte> metadata)
+    {
+        // A name can occur twice in metadata. The last value wins, as in Loki.
+        var fields = new Dictionary<string, string>(StringComparer.Ordinal);
+        for (var pairs = new MetadataReader(metadata); pairs.Read();)
+            fields[Encoding.UTF8.GetString(pairs.Name)] = Encoding.UTF8.GetString(pairs.Value);
+        json.WriteStartObject("fields");
+        foreach (var (name, value) in fields) json.WriteString(name, value);
+        json.WriteEndObject();
     }
 
     private static void Write(Utf8JsonWriter json, LineIdentity identity)

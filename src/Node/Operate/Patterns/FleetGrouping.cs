@@ -133,10 +133,12 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
     private void AddNotes(PatternBasis basis)
     {
         var unstored = Amount.Of(basis.IsEstimate ? Sampled.Count : _unstored.Count, "node");
+        var keepsAllLines = basis.Searched!.Stores >= basis.Searched.Nodes && _bypassed.Count == 0;
         if (basis.Source == "live")
         {
             Notes.Add($"Estimate from a live sample of {request.SampleSeconds} s. Exact counts and trends need stored "
-                + $"lines: choose a longer period, or start the nodes with {OwnPod.StoreCopySetting}.");
+                + "lines: choose a longer period"
+                + (keepsAllLines ? "." : $", or start the nodes with {OwnPod.StoreCopySetting}."));
         }
         else if (basis.Source == "mixed")
         {
@@ -150,13 +152,13 @@ internal abstract class FleetGrouping(Participation cluster, GroupingRequest req
         }
         else if (_unstored.Count > 0)
         {
-            Notes.Add($"{unstored} had no matching stored lines in this period. "
-                + $"To keep them, use {OwnPod.StoreCopySetting}.");
+            Notes.Add($"{unstored} had no matching stored lines in this period."
+                + (keepsAllLines ? "" : $" To keep them, use {OwnPod.StoreCopySetting}."));
         }
 
         if (_hasCentralStore && _hasCopies)
             Notes.Add("Lines that are both in a host's copy and in a writer's store are counted twice.");
-        if (basis.Searched!.IsHostAlone) Notes.Add("Only this host is included. Ask a writer to see the fleet.");
+        if (basis.Searched.IsHostAlone) Notes.Add("Only this host is included. Ask a writer to see the fleet.");
         Notes.AddRange(basis.Searched.History ?? []);
     }
 }

@@ -75,6 +75,13 @@ internal sealed class PatternReport(PatternTable table, PatternBasis basis, doub
             warnings.Add($"This stage also matches {Amount.Of(foreign, "line")} of other patterns.");
         if (effect.OutsideFilter > 0)
             warnings.Add($"This stage also matches {Amount.Of(effect.OutsideFilter, "line")} outside your filter.");
+        if (effect.Orphans > 0)
+        {
+            warnings.Add("This stage matches only the first line of multi-line entries. It leaves "
+                + $"{Amount.Of(effect.Orphans, "line")} behind, which can then appear as part of another entry. "
+                + "To drop whole entries, add `stage.detect { }` before it, and measure the pattern again.");
+        }
+
         if (_patterns.Count == 0)
             warnings.Add("No matching line was seen, so the effect is unknown, also on errors.");
         return new StageAnswer(

@@ -12,8 +12,10 @@ namespace Weir.Node.Operate.Search;
 /// <summary>The effect of a stage on the lines that it was run on.</summary>
 /// <param name="Errors">Matching lines of entries at level error or above.</param>
 /// <param name="OutsideFilter">Matching lines that the user's filter excludes.</param>
+/// <param name="Orphans">Lines that do not match, although the first line of their entry does.</param>
 internal sealed record StageEffect(
-    long Lines = 0, long Bytes = 0, long SavedLines = 0, long SavedBytes = 0, long Errors = 0, long OutsideFilter = 0)
+    long Lines = 0, long Bytes = 0, long SavedLines = 0, long SavedBytes = 0, long Errors = 0, long OutsideFilter = 0,
+    long Orphans = 0)
 {
     /// <param name="scale">Extrapolates a sample.</param>
     public StageEffect Add(StageEffect other, double scale)
@@ -22,7 +24,7 @@ internal sealed record StageEffect(
         return new(
             Lines + Scale(other.Lines), Bytes + Scale(other.Bytes), SavedLines + Scale(other.SavedLines),
             SavedBytes + Scale(other.SavedBytes), Errors + Scale(other.Errors),
-            OutsideFilter + Scale(other.OutsideFilter));
+            OutsideFilter + Scale(other.OutsideFilter), Orphans + Scale(other.Orphans));
     }
 }
 
@@ -40,7 +42,10 @@ internal sealed class StageMeasurement : IDisposable
     private readonly TracePieces _pieces = new();
     private LogBatch _batch = new();
     private (LabelSet? Labels, bool IsSelected) _stream;
-    private long _lines, _bytes, _keptLines, _keptBytes, _errors, _outside;
+    private long _lines, _bytes, _keptLines, _keptBytes, _errors, _outside, _orphans;
+    private EntryReader _entries;
+    private LabelSet? _entryStream;
+    private bool _isEntryMatched;
 
     /// <param name="filter">The user's filter. In a real pipeline the stage would also get the lines that the filter
     /// excludes, so the caller must pass those to <see cref="Add"/> too.</param>
@@ -60,7 +65,9 @@ internal sealed class StageMeasurement : IDisposable
         _batch.Add(timestamp, stream, line, 0);
         (_lines, _bytes) = (_lines + 1, _bytes + line.Length);
         _pieces.Add(stream, level, line);
-        if (!_expression.IsMatch(line)) return;
+        var isMatch = _expression.IsMatch(line);
+        if (IsOrphan(stream, timestamp, line, isMatch)) _orphans++;
+        if (!isMatch) return;
         if (!ReferenceEquals(stream, _stream.Labels)) _stream = (stream, _filter.Selects(stream));
         _matches.AddLine(stream, timestamp, level, line);
         _matcher.Timestamp = timestamp;
@@ -72,13 +79,22 @@ internal sealed class StageMeasurement : IDisposable
     public StageEffect Complete()
     {
         RunBatch();
-        return new StageEffect(_lines, _bytes, _lines - _keptLines, _bytes - _keptBytes, _errors, _outside);
+        return new StageEffect(_lines, _bytes, _lines - _keptLines, _bytes - _keptBytes, _errors, _outside, _orphans);
     }
 
     public void Dispose()
     {
         _batch.Dispose();
         _compiled.Dispose();
+    }
+
+    private bool IsOrphan(LabelSet stream, long timestamp, ReadOnlySpan<byte> line, bool isMatch)
+    {
+        if (!ReferenceEquals(stream, _entryStream)) _entries = default;
+        _entryStream = stream;
+        _entries.Read(timestamp, ofStream: null, [], line);
+        if (!_entries.Continues) _isEntryMatched = isMatch;
+        return _isEntryMatched && !isMatch;
     }
 
     private void RunBatch()

@@ -72,7 +72,8 @@ internal sealed class ServiceMeter(TimeProvider time)
             {
                 var count = counts[i];
                 var (volume, level) = GetOrAdd(fragment.Key.Destination, fragment.Key.Tenant, count.Labels);
-                var newest = Math.Min(facts.TimestampMax, (count.Hour + 1L) * StreamCount.HourNanoseconds);
+                // After a restart, one fragment can span hours, so each stream has its own newest line.
+                var newest = count.Edge.Entries > 0 ? count.Edge.Newest : facts.TimestampMax;
                 volume.Newest = Math.Max(volume.Newest, newest);
                 volume.SeenAt = now;
                 if (!_hasEarlierStreams) volume.EarlierEntries -= count.Entries;

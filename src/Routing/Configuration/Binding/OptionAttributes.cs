@@ -148,6 +148,9 @@ public sealed class ConfigurationBlockAttribute(string name) : Attribute
     /// it.</summary>
     public Type? Exports { get; init; }
 
+    /// <summary>Whether the block may appear several times. Its bodies are then read as one.</summary>
+    public bool IsRepeatable { get; init; }
+
     /// <summary>The block's stability level.</summary>
     public Stability Stability { get; init; } = Stability.GenerallyAvailable;
 }

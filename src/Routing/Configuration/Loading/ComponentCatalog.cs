@@ -45,6 +45,11 @@ public sealed class ComponentCatalog : IComponentCatalog
             yield return new BlockDescription(
                 component.Name, true, type, component.Exports, !component.Singleton, component.Stability);
         if (type.GetCustomAttribute<ConfigurationBlockAttribute>() is { } block)
-            yield return new BlockDescription(block.Name, false, type, block.Exports, false, block.Stability);
+        {
+            yield return new BlockDescription(block.Name, false, type, block.Exports, false, block.Stability)
+            {
+                IsRepeatable = block.IsRepeatable,
+            };
+        }
     }
 }

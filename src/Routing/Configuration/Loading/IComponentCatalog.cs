@@ -11,7 +11,11 @@ namespace Weir.Routing.Configuration.Loading;
 /// <param name="NeedsLabel">Whether the block needs a label. A block without a label can appear only once.</param>
 /// <param name="Stability">The block's stability level.</param>
 public sealed record BlockDescription(
-    string Name, bool IsComponent, Type Options, Type? Exports, bool NeedsLabel, Stability Stability);
+    string Name, bool IsComponent, Type Options, Type? Exports, bool NeedsLabel, Stability Stability)
+{
+    /// <inheritdoc cref="ConfigurationBlockAttribute.IsRepeatable"/>
+    public bool IsRepeatable { get; init; }
+}
 
 /// <summary>The top-level blocks that this program supports.</summary>
 public interface IComponentCatalog

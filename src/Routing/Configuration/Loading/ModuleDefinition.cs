@@ -153,7 +153,22 @@ internal sealed class ModuleDefinition
         }
 
         _load.CheckStability(description.Stability, block);
+        if (description.IsRepeatable && block.Label is null && TryAppend(block)) return;
         if (CheckLabel(description, block) & IsFirst(id, block)) Blocks.Add((description, block));
+    }
+
+    /// <summary>Appends the block's statements to those of the first block with its name.</summary>
+    /// <returns>False if there is no earlier block.</returns>
+    private bool TryAppend(BlockSyntax block)
+    {
+        var index = Blocks.FindIndex(known => known.Syntax.Name == block.Name);
+        if (index < 0) return false;
+        if (_load.Syntax.CountIn(block) > 0) return true; // its syntax errors are reported, and would cause others
+        var (description, first) = Blocks[index];
+        var body = new BodySyntax(first.Body.Place, [.. first.Body.Statements, .. block.Body.Statements]);
+        var joined = new BlockSyntax(first.Name, first.NamePlace, null, body, first.Open, first.Close);
+        Blocks[index] = (description, joined);
+        return true;
     }
 
     private bool IsAllowedHere(BlockSyntax block)

@@ -134,14 +134,15 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
         var line = new TappedLine(entry.Labels, entry.Timestamp, level, isMatch && filter.Wants(level));
         var isWanted = !readsEntries ? isMatch
             : source.State != TappedEntry.Undecided || (source.HasMatch && filter.Wants(source.EntryLevel));
-        if (isWanted) Offer(source, line, text);
-        else if (readsEntries && source.IsOpen) source.Hold(line, text);
+        var metadata = entry.MetadataLength <= TailLimits.LineBytesMax ? batch.Metadata(entry) : [];
+        if (isWanted) Offer(source, line, text, metadata);
+        else if (readsEntries && source.IsOpen) source.Hold(line, text, metadata);
     }
 
     /// <summary>Buffers a line for sending, or counts it as lost. The rate limit and
     /// <see cref="TailLimits.PendingBytesMax"/> are checked once for each multi-line entry, so that they do not cut an
     /// entry in two. Only <see cref="TailLimits.PendingEntryBytesMax"/> can do that.</summary>
-    private void Offer(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text)
+    private void Offer(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text, ReadOnlySpan<byte> metadata)
     {
         lock (_gate)
         {
@@ -151,21 +152,21 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
                 source.State = fits ? TappedEntry.Sent : TappedEntry.Lost;
                 for (var i = 0; i < source.HeldCount; i++)
                 {
-                    var held = source.GetHeld(i, out var heldText);
-                    Add(source, held, heldText);
+                    var held = source.GetHeld(i, out var heldText, out var heldMetadata);
+                    Add(source, held, heldText, heldMetadata);
                 }
 
                 source.ClearHeld();
             }
 
-            Add(source, line, text);
+            Add(source, line, text, metadata);
         }
     }
 
     /// <summary>Buffers one line, or counts it as lost. Call it under the lock.</summary>
-    private void Add(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text)
+    private void Add(TappedSource source, in TappedLine line, ReadOnlySpan<byte> text, ReadOnlySpan<byte> metadata)
     {
-        var cost = CostOf(line, text) + source.Pod.Length;
+        var cost = CostOf(line, text) + source.Pod.Length + metadata.Length;
         if (source.State == TappedEntry.Lost || _pendingBytes + cost > TailLimits.PendingEntryBytesMax)
         {
             _lost++;
@@ -189,6 +190,7 @@ internal sealed class LineTap(string asker, ulong id, LogFilter filter, int line
             Entry = source.EntryId,
             IsContext = !line.IsMatch,
             Pod = source.Pod,
+            Metadata = ByteString.CopyFrom(metadata),
         });
     }
 

@@ -29,7 +29,7 @@ internal sealed class TappedSource(string destination, string tenant, ulong key)
     /// <summary>A buffer above this size is released when its entry ends.</summary>
     private const int KeptBytesMax = 2048;
 
-    private List<(TappedLine Line, int End)> _held = [];
+    private List<(TappedLine Line, int TextEnd, int End)> _held = [];
     private ArrayBufferWriter<byte> _texts = new();
     private EntryReader _reader;
 
@@ -82,16 +82,20 @@ internal sealed class TappedSource(string destination, string tenant, ulong key)
     }
 
     /// <summary>Keeps a copy of a line, because a later line of its entry may match.</summary>
-    public void Hold(in TappedLine line, ReadOnlySpan<byte> text)
+    public void Hold(in TappedLine line, ReadOnlySpan<byte> text, ReadOnlySpan<byte> metadata)
     {
         _texts.Write(text);
-        _held.Add((line, _texts.WrittenCount));
+        var textEnd = _texts.WrittenCount;
+        _texts.Write(metadata);
+        _held.Add((line, textEnd, _texts.WrittenCount));
     }
 
-    public TappedLine GetHeld(int index, out ReadOnlySpan<byte> text)
+    public TappedLine GetHeld(int index, out ReadOnlySpan<byte> text, out ReadOnlySpan<byte> metadata)
     {
-        text = _texts.WrittenSpan[(index > 0 ? _held[index - 1].End : 0).._held[index].End];
-        return _held[index].Line;
+        var held = _held[index];
+        text = _texts.WrittenSpan[(index > 0 ? _held[index - 1].End : 0)..held.TextEnd];
+        metadata = _texts.WrittenSpan[held.TextEnd..held.End];
+        return held.Line;
     }
 
     public void ClearHeld()

@@ -12,9 +12,9 @@ namespace Weir.Routing.Expressions.Filters;
 /// <remarks>A source's key is the sum of the keys of its labels and of its metadata. Keys are never stored.</remarks>
 internal static class EntrySource
 {
-    /// <summary>Only this many bytes of the first line go into an entry's id, because tails and searches truncate lines
-    /// at different lengths.</summary>
-    private const int IdBytesMax = 1024;
+    /// <summary>Only this many bytes of the first line go into an entry's id, because a search truncates lines at
+    /// 64 KiB, and a tail hashes them whole.</summary>
+    private const int IdBytesMax = 63 * 1024;
 
     private static readonly string[] MetadataNames =
     [

@@ -33,22 +33,59 @@ internal sealed class FieldFinder(Func<ReadOnlySpan<byte>, bool> accepts)
         return result;
     }
 
-    private bool? TestName(ReadOnlySpan<byte> line, ReadOnlySpan<byte> name)
+    /// <summary>Like <see cref="Test"/>, but the name is the whole path from the top level of the line.</summary>
+    public bool? TestFromTop(ReadOnlySpan<byte> line, ReadOnlySpan<byte> name)
+    {
+        if (line is not [(byte)'{', ..]) return TestName(line, name, isWholeName: true);
+        bool? result = null;
+        for (var at = 1; result != true && at < line.Length;)
+        {
+            if (line[at] is (byte)'{' or (byte)'[') at = RecordReader.SkipNested(line, at);
+            else if (line[at] != '"') at++;
+            else
+            {
+                var end = RecordReader.FindQuote(line, at + 1);
+                var key = line[(at + 1)..end];
+                if (name.StartsWith(key))
+                    result = TestPath(FindMember(line, at + 1, key.Length), name[key.Length..]) ?? result;
+                at = end + 1;
+            }
+        }
+
+        return result;
+    }
+
+    /// <param name="member">From <see cref="FindMember"/>.</param>
+    /// <param name="rest">The part of the name after the member's key.</param>
+    private bool? TestPath(ReadOnlySpan<byte> member, ReadOnlySpan<byte> rest)
+    {
+        if (member.IsEmpty) return null;
+        if (rest.IsEmpty) return TestMember(member);
+        if (rest[0] != '.' || member[0] != '{') return null;
+        return TestFromTop(member[..RecordReader.SkipNested(member, 0)], rest[1..]);
+    }
+
+    private bool TestMember(ReadOnlySpan<byte> member) =>
+        member[0] == '"' ? TestQuoted(member) : accepts(TakeUntil(member, " \t\r\n,}]"u8));
+
+    /// <param name="isWholeName">If true, <c>id</c> does not match <c>user.id=1</c>, or a key of embedded JSON.</param>
+    private bool? TestName(ReadOnlySpan<byte> line, ReadOnlySpan<byte> name, bool isWholeName = false)
     {
         var found = 0;
         for (var at = 0; found < OccurrencesMax && line[at..].IndexOf(name) is >= 0 and var skipped;)
         {
             var start = at + skipped;
             at = start + name.Length;
+            if (isWholeName && line[..start] is [.., (byte)'.' or (byte)'"']) continue;
             if (line[at..] is [(byte)'=', .. var pair] && EndsAtBoundary(line[..start]))
             {
                 found++;
                 if (pair is [(byte)'"', ..] ? TestQuoted(pair) : TestBare(pair)) return true;
             }
-            else if (FindMember(line, start, name.Length) is [var first, ..] member)
+            else if (FindMember(line, start, name.Length) is { IsEmpty: false } member)
             {
                 found++;
-                if (first == '"' ? TestQuoted(member) : accepts(TakeUntil(member, " \t\r\n,}]"u8))) return true;
+                if (TestMember(member)) return true;
             }
         }
 

@@ -9,7 +9,8 @@ namespace Weir.Routing.Expressions.Filters;
 /// <summary>A filter term such as <c>name=value</c> or <c>name&gt;=5</c>. It tests the label of that name, else the
 /// metadata, else the field of a JSON, logfmt or access log line. A missing field has the empty value. The name
 /// <c>service</c> is special: it is tested against the names of the line's service, and not against a field in the
-/// line. Thread-safe.</summary>
+/// line. A name with a leading dot, such as <c>.id</c>, is only the field at the top level of the line.
+/// Thread-safe.</summary>
 /// <param name="asWord">The whole term as a search word, if a line that contains the term literally should match
 /// too.</param>
 internal sealed class FieldTerm(string name, FieldCondition condition, bool isNegated, TextPattern? asWord = null)
@@ -23,6 +24,8 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
 
     public string Name => name;
 
+    private bool IsFromTop => name[0] == '.';
+
     /// <summary>Decides <c>service=</c> in searches and tails. Null for other terms, and in alert rules.</summary>
     public ServiceTerm? ShownService { get; init; }
 
@@ -35,6 +38,7 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
     /// <returns>Whether all lines of the stream match; null when that depends on the line.</returns>
     public bool? Decide(LabelSet stream)
     {
+        if (IsFromTop) return null;
         if (ShownService is not null) return isNegated ? !ShownService.Accepts(stream) : ShownService.Accepts(stream);
         var hasLabel = stream.TryGet(_label, out var own);
         var isService = _label is Service or ServiceName.Name;
@@ -70,9 +74,10 @@ internal sealed class FieldTerm(string name, FieldCondition condition, bool isNe
                 && (condition.Accepts(PodNames.GetWorkload(pod, out var former)) || condition.Accepts(former));
         }
 
-        for (var pairs = new MetadataReader(metadata); pairs.Read();)
+        for (var pairs = new MetadataReader(metadata); !IsFromTop && pairs.Read();)
             if (IsNamed(pairs.Name)) return condition.Accepts(pairs.Value);
         using var uncoloured = PlainText.StripColours(line);
+        if (IsFromTop) return _finder.TestFromTop(uncoloured.Bytes, _name.AsSpan(1)) ?? condition.Accepts([]);
         return TestRequest(uncoloured.Bytes) ?? _finder.Test(uncoloured.Bytes, _name) ?? condition.Accepts([]);
     }
 

@@ -134,7 +134,8 @@ internal sealed class LogFilterParser(string text)
     private bool TryParseField(bool isNegated)
     {
         var (start, end) = (_at, text.IndexOfAny(['=', '!', '<', '>'], _at));
-        if (end < 0 || !IsFieldName(text[start..end])) return false;
+        var isFromTop = text[start] == '.';
+        if (end < 0 || !IsFieldName(text[(isFromTop ? start + 1 : start)..end])) return false;
         var sign = Array.Find(Signs, one => text.AsSpan(end).StartsWith(one, StringComparison.Ordinal));
         if (sign is null) return false;
         var name = text[start..end];
@@ -165,7 +166,7 @@ internal sealed class LogFilterParser(string text)
         if (levels != 0) _levels &= isNegated ? ~levels : levels;
         else if (condition is not null && _at > valueStart)
         {
-            var asWord = mayBeWord && sign[0] != '!' && !value.Contains('*')
+            var asWord = mayBeWord && !isFromTop && sign[0] != '!' && !value.Contains('*')
                 ? TextPattern.CreateWord(text[start.._at]) : null;
             var service = AcceptsShownNames && name == "service" ? new ServiceTerm(condition, value) : null;
             _fields.Add(new FieldTerm(name, condition, isNegated, asWord) { ShownService = service });

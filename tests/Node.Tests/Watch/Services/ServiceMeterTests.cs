@@ -66,6 +66,22 @@ public sealed class ServiceMeterTests
         Assert.True(_meter.IsIncomplete);
     }
 
+    [Fact]
+    public void A_quiet_service_does_not_get_the_last_line_of_a_busy_one_in_the_same_fragment()
+    {
+        var busy = Create("busy", lines: 1);
+        var quiet = Create("quiet", lines: 1).Streams[0];
+        var earlier = busy.Facts.TimestampMax - 600 * UnixNanoseconds.PerSecond;
+        var edge = new StreamEdge(1, earlier, earlier, 1, 0, 0);
+
+        _meter.Add(new Fragment(busy.Key, [], busy.Facts, default)
+        {
+            Streams = [busy.Streams[0], quiet with { Edge = edge }],
+        });
+
+        Assert.Equal([0L, 600_000], Read().Select(part => part.LastLineAgeMs).Order());
+    }
+
     private List<ServicePart> Read() => _meter.Read((_, _) => true, origin => origin.Project);
 
     private Fragment Create(string service, int lines, string destination = "main", bool isOld = false)

@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Loki;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Expressions.Filters;
 
@@ -86,6 +87,29 @@ public sealed class LineTapTests
         }
 
         Assert.Equal([1500, 60, 60], sent);
+    }
+
+    [Fact]
+    public void Each_line_of_an_entry_keeps_its_metadata_also_if_only_a_later_one_matches()
+    {
+        var tap = new LineTap("a", 1, LogFilter.Parse("Cart"), 0, readsEntries: true);
+        string[] lines = [Failed, Thrown, Frame];
+        byte[][] metadata = [.. lines.Select((_, i) => PushRequestWriter.MetadataOf("span", $"{i}"))];
+        using var batch = new LogBatch();
+        foreach (var (line, pair) in lines.Zip(metadata))
+        {
+            var start = batch.BytesUsed;
+            batch.Append(pair);
+            ref var entry = ref batch.Add(++_timestamp, _labels.Empty, Encoding.UTF8.GetBytes(line), 0);
+            entry.MetadataStart = start;
+            entry.MetadataLength = pair.Length;
+        }
+
+        LineTaps.Show([tap], batch, "d", new int[lines.Length], _ => "");
+
+        var taken = tap.Take()!;
+        Assert.Equal(Error, Describe(taken));
+        Assert.Equal(metadata, taken.Lines.Select(line => line.Metadata.ToByteArray()));
     }
 
     private static string Describe(TailLines taken) => string.Join(" | ", taken.Lines

@@ -108,6 +108,16 @@ public sealed class LogFilterTests
     [InlineData("http.method=get", "http.method=GET", true)]
     [InlineData("http.method=GET", "{\"http\":{\"method\":\"PUT\"},\"db\":{\"method\":\"GET\"}}", false)]
     [InlineData("service.name=web", "{\"service\":{\"name\":\"web\"}}", true)]
+    [InlineData(".id=3", "{\"user\":{\"id\":1},\"id\": 3}", true)]
+    [InlineData(".id=1", "{\"user\":{\"id\":1},\"id\":3}", false)]
+    [InlineData(".id=1", "{\"a\":[{\"id\":1}],\"b\":\"id\",\"c\":\"id=1\",\"id", false)]
+    [InlineData(".id!=1", "{\"user\":{\"id\":1}}", true)]
+    [InlineData(".user.id=1", "{\"user\":{\"id\":\"1\"}}", true)]
+    [InlineData(".user.id=1", "{\"a\":{\"user\":{\"id\":1}}}", false)]
+    [InlineData(".id=1", "user.id=1 id=3", false)]
+    [InlineData(".id=3", "user.id=1 id=3", true)]
+    [InlineData(".env=prod", "only the label has it", false)]
+    [InlineData(".NET", "on .NET 10", true)]
     [InlineData("java.home=", "java.home=/opt", true)]
     public void A_filter_takes_the_lines_that_it_names(string filter, string line, bool isTaken) =>
         Assert.Equal(isTaken, Takes(filter, line));

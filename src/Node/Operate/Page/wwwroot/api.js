@@ -6,6 +6,7 @@ import { setStale } from './stale.js';
 // Milliseconds. A broken connection can stay silent instead of failing.
 const overdueMin = 15_000;
 const answerMax = 120_000;
+export const retryAfter = 3000;
 const silenceMax = 20_000; // a tail has a comment every 5 s
 
 /** An answer that is no success. `status` is 0 when the node did not answer. */
@@ -15,6 +16,13 @@ export class Refusal extends Error {
     this.status = status;
   }
 }
+
+/** Whether the node or its proxy is down, so that the same request may succeed later. */
+export const isTemporary = failure => failure?.status === 0 || failure?.status >= 502;
+
+/** The failure, for a request that is repeated. */
+export const announceRetry = failure =>
+  (failure?.status === 0 ? new Refusal(0, `${failure.message} Retrying.`) : failure);
 
 /** The user is signed in to the fleet, but the route belongs to one node. */
 class NodeTokenNeeded extends Refusal {
@@ -47,7 +55,7 @@ export async function ask(path, { method = 'GET', json, text, signal } = {}) {
       { method, headers, body, signal, cache: 'no-store', redirect: 'manual' });
   } catch (failure) {
     if (signal?.aborted && signal.reason.name !== 'TimeoutError') throw failure;
-    throw new Refusal(0, 'The node is unreachable. It may be stopped, or the network is down. Retrying.');
+    throw new Refusal(0, 'The node is unreachable. It may be stopped, or the network is down.');
   }
   if (answer.ok) return answer;
   throw await readRefusal(answer, path);
@@ -107,14 +115,15 @@ export function useAnswer(path, seconds = 3, read = get) {
         answeredAt = Date.now();
         took = performance.now() - began;
       } catch (failure) {
-        next = { path, failure };
+        next = { path, failure: announceRetry(failure) };
       }
       if (stop.signal.aborted) return;
       setStale(stop, next.failure ? answeredAt : 0);
       setState(before => ({ data: before.path === path ? before.data : null, ...next }));
       clearTimeout(timer);
       if (next.failure instanceof NodeTokenNeeded) return; // the node would log each further attempt
-      const pause = Math.max(seconds * 1000, next.failure ? 0 : took * 10);
+      const usual = Math.max(seconds * 1000, next.failure ? 0 : took * 10);
+      const pause = isTemporary(next.failure) ? Math.min(usual, retryAfter) : usual;
       dueAt = Date.now() + pause;
       timer = setTimeout(refresh, pause);
     };

@@ -19,7 +19,7 @@ import { Tail } from './screens/tail.js';
 import { Tenants } from './screens/tenants.js';
 import { XRay } from './screens/xray.js';
 import {
-  getToken, hasClusterToken, isOpenBehindProxy, isStranger, isTokenAssigned, signIn, signOut,
+  getToken, hasClusterToken, isOpenBehindProxy, isStranger, isTokenAssigned, setRole, signIn, signOut,
 } from './session.js';
 import { StaleWarning } from './stale.js';
 
@@ -50,11 +50,20 @@ const icon = new URL('icon.svg', import.meta.url).href;
 // What problems of the overview link to.
 const aliases = { nodes: 'cluster', spool: 'cluster', shards: 'cluster' };
 
+/** @param {string} part of the address, which may have a % that begins no escape */
+function decode(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
+}
+
 /** The screen's name and what of it is meant, from the part of the address behind the #. */
 function useRoute() {
   const read = () => {
-    const [path, query] = location.hash.replace(/^#\/?/, '').replace(/^errors\b/, 'logs/errors').split('?');
-    const [name, ...rest] = path.split('/').map(decodeURIComponent);
+    const [path, query] = location.hash.replace(/^#\/?/, '').replace(/^errors\b/, 'logs/errors').split(/\?(.*)/);
+    const [name, ...rest] = path.split('/').map(decode);
     return { name, path: rest, query: new URLSearchParams(query) };
   };
   const [route, setRoute] = useState(read);
@@ -135,6 +144,8 @@ const OpenAccess = () => isOpenBehindProxy && html`
 /** @param reason what the node said */
 function Locked({ reason, unlock }) {
   const hint = hasClusterToken() ? reason.message : getToken() ? 'The node rejected this token.' : null;
+  const field = useRef();
+  useLayoutEffect(() => field.current.focus(), []); // autofocus works only once in a page
   const submit = event => {
     event.preventDefault();
     const { token, stays } = event.target.elements;
@@ -150,7 +161,7 @@ function Locked({ reason, unlock }) {
         ${reason.isGenerated ? html`<${GeneratedToken} command=${reason.command} />`
           : html`<p>Enter the token from <code>WEIR_TOKEN</code> or <code>--server.http.token-file</code>.</p>`}
         <p>In a fleet, an operator or reader token works too.</p>
-        <label>Token <input name="token" type="password" autocomplete="off" required autofocus
+        <label>Token <input name="token" type="password" autocomplete="off" required ref=${field}
           pattern="[ -~]+" title="A token has only ASCII characters." /></label>
         <label class="stays"><input name="stays" type="checkbox" /> Stay signed in</label>
         <button class="primary">Open</button>
@@ -169,6 +180,7 @@ function Frame({ token }) {
   const [chosen, setChosen] = useState(sessionStorage.getItem('weir-tenant'));
   const tenant = [query.get('tenant'), chosen].find(one => tenants.includes(one)) ?? tenants[0] ?? '';
   setReaderTenant(tenant);
+  setRole(token?.role ?? '');
   const allowed = screens.filter(one =>
     tenant ? tenantScreens.includes(one.id) : token?.role !== 'reader' || !nodeScreens.includes(one.id));
   const wanted = name === 'logs' && path[0] === 'errors' ? 'errors' : aliases[name] ?? name;

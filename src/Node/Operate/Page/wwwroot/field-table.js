@@ -1,7 +1,7 @@
 // The fields of an opened line, with their actions.
 import { showControls } from './ansi.js';
 import { get } from './api.js';
-import { fieldsOf } from './fields.js';
+import { fieldsOf, nameInFilter } from './fields.js';
 import { escape, excludeLabel, hasLabel, isLogQl, termOf, toggleLabel } from './filter.js';
 import { many, nanoseconds } from './format.js';
 import { marked } from './message.js';
@@ -69,9 +69,9 @@ const Action = ({ icon, label, isOn, press }) => html`
 
 /**
  * @param {{ line: Line, filter: string, setFilter: (filter: string) => void, tenant?: string, marks?: RegExp | null,
- *   columns?: import('./screens/logs-columns.js').Columns }} props
+ *   columns?: import('./screens/logs-columns.js').Columns, lines: Line[] }} props `lines` are those of the list
  */
-export function FieldTable({ line, filter, setFilter, tenant = '', marks = null, columns }) {
+export function FieldTable({ line, lines, filter, setFilter, tenant = '', marks = null, columns }) {
   const fields = [...fieldsOf(line)].map(([name, field]) =>
     ({ ...field, name, isRequest: field.isFilterable && requestName.test(name) && !noRequest.test(field.value) }))
     .sort((one, other) => Number(other.isRequest) - Number(one.isRequest));
@@ -86,18 +86,23 @@ export function FieldTable({ line, filter, setFilter, tenant = '', marks = null,
   const withParser = parser =>
     (parser && isLogQl(filter) && !new RegExp(`\\|\\s*${parser}\\s*(\\||$)`).test(filter) ? `${filter} | ${parser}`
       : filter);
+  /** @type {(change: typeof toggleLabel, field: Parameters<typeof nameInFilter>[0]) => () => void} */
+  const narrow = (change, field) => () =>
+    setFilter(change(withParser(field.parser), nameInFilter(field, filter, [line, ...lines]), field.value));
   return fields.length > 0 && html`
     <dl class="fields">${fields.slice(0, fieldsMax).map(({ name, value, parser, isFilterable, isRequest }) => html`
       <div key=${name} class=${value.length > 60 ? 'long' : ''}>
         <dt>${showControls(name)}</dt>
         <dd class="text" title=${isRequest ? 'Show all lines of this request' : undefined}>${isRequest ? html`
-          <${Act} kind="link" busy="Searching …" run=${() => showRequest(name, value)}>${showControls(value)}<//>`
+          <${Act} kind="link" busy="Searching …" onlyReads run=${() => showRequest(name, value)}>
+            ${showControls(value)}<//>`
           : marked(value, marks)}</dd>
         <dd class="field-actions">
-          <${Action} icon="filter" label=${`Only lines with this ${name}`} isOn=${hasLabel(filter, name, value)}
-            press=${isFilterable && (() => setFilter(toggleLabel(withParser(parser), name, value)))} />
+          <${Action} icon="filter" label=${`Only lines with this ${name}`}
+            isOn=${hasLabel(filter, name, value) || hasLabel(filter, `.${name}`, value)}
+            press=${isFilterable && narrow(toggleLabel, { name, value, parser })} />
           <${Action} icon="exclude" label=${`Exclude lines with this ${name}`}
-            press=${isFilterable && (() => setFilter(excludeLabel(withParser(parser), name, value)))} />
+            press=${isFilterable && narrow(excludeLabel, { name, value, parser })} />
           ${columns && html`
             <${Action} icon="column" label=${`Show ${name} as a column`} isOn=${columns.names.includes(name)}
               press=${!name.includes(',') && (() => columns.toggle(name))} />`}

@@ -1,5 +1,6 @@
 // Parses the fields of a JSON or logfmt line.
 import { removeSequences } from './ansi.js';
+import { hasLabel, isLogQl } from './filter.js';
 import { isNested, objectOf, textOf } from './json.js';
 
 /**
@@ -10,6 +11,7 @@ import { isNested, objectOf, textOf } from './json.js';
 
 const depthMax = 6;
 const filterLengthMax = 1000;
+const comparedMax = 1000; // lines
 
 const logfmtPairs = /([A-Za-z_@][\w.@/-]*)=("(?:[^"\\]|\\.)*"|[^\s"]*)(?:\s+|$)/gy;
 const pairsInProse = /(?<=^|[\s(,[])([A-Za-z_][\w.-]*)=("(?:[^"\\]|\\.)*"|[^\s"&]*[^\s"&,;)\]])/g;
@@ -91,4 +93,21 @@ export function fieldsOf(line) {
   for (const [name, value] of Object.entries(line.fields ?? {})) add(name, value, '', true);
   parsed.set(line, fields);
   return fields;
+}
+
+/**
+ * A filter finds a name at any depth. Where the lines also have it inside another field, a leading dot selects the
+ * field at the top level.
+ * @param {{ name: string, value: string, parser: string }} field
+ * @param {string} filter
+ * @param {Line[]} lines
+ * @returns {string} the field's name for a term of that filter
+ */
+export function nameInFilter({ name, value, parser }, filter, lines) {
+  if (!parser || isLogQl(filter) || hasLabel(filter, name, value)) return name;
+  /** @type {(field: [string, Field]) => boolean} */
+  const hides = ([other, field]) => other.endsWith(`.${name}`) || field.value.includes(`"${name}":`);
+  const isAmbiguous = hasLabel(filter, `.${name}`, value)
+    || lines.slice(0, comparedMax).some(line => [...fieldsOf(line)].some(hides));
+  return isAmbiguous ? `.${name}` : name;
 }

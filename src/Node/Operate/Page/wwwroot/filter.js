@@ -1,6 +1,6 @@
 // The filter language, as far as the page needs it: to add a term, and to mark what was found. The node judges it.
 
-const terms = /(-?)(?:([A-Za-z_@][\w.-]*)(!=|!~|=~|=|[<>]=?(?=[\d-])))?("(?:[^"\\]|\\.)*"|`[^`]*`|\S+)/g;
+const terms = /(-?)(?:(\.?[A-Za-z_@][\w.-]*)(!=|!~|=~|=|[<>]=?(?=[\d-])))?("(?:[^"\\]|\\.)*"|`[^`]*`|\S+)/g;
 const lineFilters = /\|=\s*("(?:[^"\\]|\\.)*"|`[^`]*`)/g;
 // Scripts without spaces between words have a word boundary at every character, as in TextPattern.cs.
 const ofWord = String.raw`(?![\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u2e80-\u9fff\uac00-\ufaff])[\p{L}\p{Nd}_]`;
@@ -45,6 +45,9 @@ const partsOf = filter => filter.match(isLogQl(filter) ? /\| \w+="(?:[^"\\]|\\.)
  */
 export const hasLabel = (filter, name, value) => partsOf(filter).some(part => part === partOf(filter, name, value));
 
+/** @param {string} filter */
+export const selectsUnknownLevel = filter => hasLabel(filter, 'level', 'unknown');
+
 /**
  * @param {string} filter
  * @param {string} name
@@ -67,6 +70,17 @@ export function excludeLabel(filter, name, value) {
   const rest = hasLabel(filter, name, value) ? toggleLabel(filter, name, value) : filter.trim();
   return `${rest} ${partOf(filter, name, value).replace('=', '!=')}`.trim();
 }
+
+/** @type {(filter: string, label: string) => string[]} the values of the terms LABEL=VALUE */
+export const listValues = (filter, label) => (isLogQl(filter) ? [] : [...filter.matchAll(terms)])
+  .filter(([, not, name, sign]) => !not && name === label && sign === '=').map(([, , , , text]) => unquote(text));
+
+/**
+ * @param {string} filter
+ * @param {(name: string, value: string) => string | undefined} replace gives other terms for a term NAME=VALUE
+ */
+export const replaceLabels = (filter, replace) => (isLogQl(filter) ? filter : filter.replace(terms,
+  (term, not, name, sign, text) => (!not && sign === '=' && replace(name, unquote(text))) || term));
 
 /**
  * @param {string} filter

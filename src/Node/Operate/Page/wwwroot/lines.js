@@ -3,14 +3,14 @@ import { showControls } from './ansi.js';
 import { Refusal, follow } from './api.js';
 import { createJoiner } from './entries.js';
 import { moment } from './format.js';
+import { findNew, skipGrown } from './identity.js';
 import { html, useEffect, useRef, useState } from './preact.js';
 
 export { Message } from './message.js';
 
-const copiesWithin = 200; // lines among which another destination's copy is looked for
-
 const reconnectAfter = 2000; // milliseconds
-const gapsMax = 3;
+const gapsMax = 3; // older ones are joined
+const refusalsMax = 20;
 const refreshEvery = 250; // milliseconds: as often as an eye follows
 
 const levels = { fatal: 'wrong', critical: 'wrong', error: 'wrong', warn: 'late' };
@@ -32,24 +32,22 @@ export const fileAndHostOf = ({ service, file, host, node_name: node }) =>
   (file && service !== 'unknown_service' ? [file.split('/').at(-1), host ?? node].filter(Boolean) : []);
 
 /**
- * Puts lines before others, newest first. A line comes once for each destination, and is one line here.
+ * Puts the lines of a tail before others, newest first, and counts the rows that no longer fit.
+ * @param {{ lines: object[], removed: number }} list
  * @param fresh oldest first
  */
-export function prepend(lines, fresh, most) {
-  const all = [...lines];
-  const keyOf = line => `${line.timestamp} ${line.node} ${line.line}`;
-  const known = new Map(all.slice(0, copiesWithin).map(line => [keyOf(line), line]));
-  for (const line of fresh) {
-    const same = known.get(keyOf(line));
-    if (same) same.destinations.add(line.destination);
-    else if (!line.destinations) { // an entry that has grown is listed already
-      line.destinations = new Set([line.destination]);
-      known.set(keyOf(line), line);
-      all.unshift(line);
-    }
-  }
-  return all.slice(0, most);
+export function prepend({ lines, removed }, fresh, most) {
+  const all = [...findNew(lines, skipGrown(fresh)).added.reverse(), ...lines];
+  return { lines: all.slice(0, most), removed: removed + Math.max(0, all.length - most) };
 }
+
+/** @type {(gaps: Gap[], gap: Gap) => Gap[]} */
+function addGap(gaps, gap) {
+  const [first, second, ...others] = gaps;
+  return gaps.length < gapsMax ? [...gaps, gap] : [{ from: first.from, to: second.to }, ...others, gap];
+}
+
+const nothingMissed = { lost: 0, refused: [], note: '', failure: null, gaps: [] };
 
 /** Whether somebody looks at this tab. */
 function useVisible() {
@@ -70,66 +68,78 @@ export const tailOf = (selector, perSecond) =>
  * Follows a selector while `isOn` and somebody looks, and reconnects.
  * @param perSecond lines of each node at most
  * @param got takes all lines since the last call, oldest first
- * @param {{ contains?: boolean, entries?: boolean }} options `contains`: words also match inside longer words.
- *   `entries`: `got` takes whole entries, and takes an entry again when it has grown
- * @returns {{ lost: number, refused: string[], note: string, failure: Refusal | null, gaps: Gap[] }}
+ * @param {{ contains?: boolean, entries?: boolean, list?: unknown }} options `contains`: words also match inside
+ *   longer words. `entries`: `got` takes whole entries, and takes an entry again when it has grown. `list`: another
+ *   value says that the caller has emptied its list. Until then, all that the list lacks stays on record
+ * @returns {{ lost: number, refused: string[], note: string, failure: Refusal | null, gaps: Gap[],
+ *   closeGaps: (isFilled: (gap: Gap) => boolean) => void }}
  */
-export function useTail(selector, perSecond, isOn, got, { contains = false, entries = false } = {}) {
-  const [state, setState] = useState({ lost: 0, refused: [], note: '', failure: null, gaps: [] });
+export function useTail(selector, perSecond, isOn, got, { contains = false, entries = false, list = selector } = {}) {
+  const [state, setState] = useState(nothingMissed);
   const heardAt = useRef(0);
-  const take = useRef();
+  const current = useRef();
   const isVisible = useVisible();
-  take.current = got;
+  current.current = { got, list };
   useEffect(() => {
     heardAt.current = 0;
-    setState({ lost: 0, refused: [], note: '', failure: null, gaps: [] });
-  }, [selector, isOn, contains, entries]);
+    setState(nothingMissed);
+  }, [list]);
   useEffect(() => {
     if (!isOn || !isVisible) return undefined;
     const stop = new AbortController();
     const join = entries ? createJoiner() : lines => lines;
+    const change = make => setState(before => ({ ...before, ...make(before) }));
     let waiting = [];
     let lost = 0;
-    const timer = setInterval(() => {
-      if (waiting.length > 0) take.current(join(waiting));
+    const flush = () => {
+      if (current.current.list !== list) return;
+      if (waiting.length > 0) current.current.got(join(waiting));
       waiting = [];
-      if (lost > 0) setState(before => ({ ...before, lost: before.lost + lost }));
+      const lines = lost;
+      if (lines > 0) change(before => ({ lost: before.lost + lines }));
       lost = 0;
-    }, refreshEvery);
+    };
+    const timer = setInterval(flush, refreshEvery);
     let retry = 0;
     let isOpen = false;
     const noteHeard = () => {
-      const gap = heardAt.current > 0 ? [{ from: heardAt.current, to: Date.now() }] : [];
-      heardAt.current = Date.now();
+      const gap = { from: heardAt.current, to: Date.now() };
+      heardAt.current = gap.to;
       if (isOpen) return;
       isOpen = true;
-      setState(before => (
-        { ...before, refused: [], note: '', failure: null, gaps: [...before.gaps, ...gap].slice(-gapsMax) }));
+      change(({ gaps }) => ({ note: '', failure: null, gaps: gap.from > 0 ? addGap(gaps, gap) : gaps }));
     };
+    const noteRefusal = ({ node_name: node, reason }) => change(({ refused }) => (
+      { refused: [...new Set([...refused, `Lines of ${node} may be missing: ${reason}`])].slice(0, refusalsMax) }));
     const path = `${tailOf(selector, perSecond)}&contains=${contains}&entries=${entries}`;
     const connect = () => follow(path, (name, data) => {
       if (name === 'line') waiting.push(data);
       else if (name === 'lost') lost += data.lines;
-      else if (name === 'note') setState(before => ({ ...before, note: data.text }));
-      else if (name === 'refused') setState(before => ({ ...before, refused: [...before.refused, data.reason] }));
+      else if (name === 'note') change(() => ({ note: data.text }));
+      else if (name === 'refused') noteRefusal(data);
     }, stop.signal, noteHeard).catch(cause => {
       if (stop.signal.aborted) return;
       isOpen = false;
-      heardAt.current ||= Date.now();
       const isFinal = cause.status >= 400 && cause.status < 500;
       const reason = cause.status ? cause.message : 'The connection to the node is broken.';
-      setState(before => ({ ...before, failure: isFinal ? cause : new Refusal(0, `${reason} Reconnecting …`) }));
+      change(() => ({ failure: isFinal ? cause : new Refusal(0, `${reason} Reconnecting …`) }));
+      heardAt.current ||= Date.now();
       if (!isFinal) retry = setTimeout(connect, reconnectAfter);
     });
     connect();
     return () => {
       stop.abort();
+      flush();
+      if (current.current.list === list) heardAt.current ||= Date.now(); // it was hidden before the node answered
       clearInterval(timer);
       clearTimeout(retry);
     };
-  }, [selector, isOn, isVisible, contains, entries]);
-  return state;
+  }, [selector, isOn, isVisible, contains, entries, list]);
+  const closeGaps = isFilled => setState(before => ({ ...before, gaps: before.gaps.filter(gap => !isFilled(gap)) }));
+  return { ...state, failure: isOn ? state.failure : null, closeGaps };
 }
+
+const Time = ({ at }) => html`<time datetime=${new Date(at).toISOString()}>${moment(at)}</time>`;
 
 /**
  * @typedef {{ from: number, to: number }} Gap a time without a tail: it was broken, or its tab was hidden
@@ -137,4 +147,5 @@ export function useTail(selector, perSecond, isOn, got, { contains = false, entr
  */
 export const Gaps = ({ gaps }) => gaps.length > 0 && html`
   <p class="why gaps">The live view was interrupted, so it may lack the lines from${' '}
-    ${gaps.map(({ from, to }) => `${moment(from)} to ${moment(to)}`).join(', and from ')}.</p>`;
+    ${gaps.map(({ from, to }, index) => html`
+      ${index > 0 && ', and from '}<${Time} at=${from} /> to <${Time} at=${to} />`)}.</p>`;

@@ -1,7 +1,9 @@
 // What several screens are made of.
 import { showControls } from './ansi.js';
+import { holdActions, isRepeated, useHeld } from './double-click.js';
 import { Digits, isNested } from './json.js';
 import { html, useEffect, useRef, useState } from './preact.js';
+import { isReader } from './session.js';
 
 /** The address of a screen, or of one thing on it. */
 export const href = (...path) => `#/${path.map(encodeURIComponent).join('/')}`;
@@ -50,10 +52,13 @@ export const Bar = ({ part, mood = 'well' }) => html`
 /**
  * Does something when pressed, once at a time, and says what came of it.
  * @param busy stands on the button meanwhile
+ * @param onlyReads the action changes nothing on a node, so a reader gets the button too
+ * @param isDone disables the button. Unlike a removed button, it keeps the focus
  */
-export function Act({ run, ask, children, kind = '', busy }) {
+export function Act({ run, ask, children, kind = '', busy, onlyReads = false, isDone = false }) {
   const [isBusy, setBusy] = useState(false);
   const [isAsking, setAsking] = useState(false);
+  const isHeld = useHeld();
   const button = useRef();
   useEffect(() => () => {
     // What was pressed may go with what it was about. Whoever works with the keyboard goes on at the top then.
@@ -61,7 +66,6 @@ export function Act({ run, ask, children, kind = '', busy }) {
       queueMicrotask(() => document.querySelector('h1')?.focus());
   }, []);
   const act = async () => {
-    if (isBusy) return;
     setBusy(true);
     try {
       const text = await run();
@@ -71,12 +75,18 @@ export function Act({ run, ask, children, kind = '', busy }) {
     }
     setBusy(false);
   };
+  const press = click => {
+    if (isBusy || isDone || isRepeated(click)) return;
+    if (ask) setAsking(true);
+    else holdActions(click, act());
+  };
+  if (isReader() && !onlyReads) return null;
   return html`
-    <button type="button" ref=${button} class=${kind} aria-disabled=${isBusy}
-      onClick=${ask && !isBusy ? () => setAsking(true) : act}>${isBusy && busy ? busy : children}</button>
-    ${isAsking && html`<${Question} ...${ask} answer=${isSure => {
+    <button type="button" ref=${button} class=${isBusy || isDone ? `${kind} dimmed` : kind}
+      aria-disabled=${isBusy || isDone || isHeld} onClick=${press}>${isBusy && busy ? busy : children}</button>
+    ${isAsking && html`<${Question} ...${ask} answer=${(isSure, click) => {
       setAsking(false);
-      if (isSure) act();
+      if (isSure) holdActions(click, act());
     }} />`}`;
 }
 
@@ -85,9 +95,10 @@ function Question({ title, text, verb, answer }) {
   const dialog = useRef();
   useEffect(() => dialog.current.showModal(), []);
   // Not by the dialog's close event: that one comes late, when the button may have been pressed again already.
-  const close = isSure => () => {
+  const close = isSure => event => {
+    if (event.detail > 1) return; // the dialog has opened under a double click
     dialog.current.close();
-    answer(isSure);
+    answer(isSure, event);
   };
   return html`
     <dialog ref=${dialog} onCancel=${close(false)} aria-labelledby="question">
@@ -154,6 +165,21 @@ export const isStarved = (lane, blocking) => blocking.some(other => other.id !==
 
 /** Given, or a part of the endpoint's name. */
 export const tenantOf = ({ tenant, endpoint }) => tenant || endpoint.split('#')[1] || '';
+
+/**
+ * Keeps each row in the place where it first appeared, so that nobody presses a button of the wrong row.
+ * @template T
+ * @param {T[]} rows new ones are appended in this order
+ * @param {(row: T) => string} keyOf
+ * @returns {T[]}
+ */
+export function useStableOrder(rows, keyOf) {
+  const places = useRef(new Map());
+  const placeOf = row => places.current.get(keyOf(row)) ?? places.current.size;
+  const ordered = rows.toSorted((one, other) => placeOf(one) - placeOf(other));
+  places.current = new Map(ordered.map((row, place) => [keyOf(row), place]));
+  return ordered;
+}
 
 /**
  * Rows of facts; on a phone each row stands as a card, unless it is so short that it fits.

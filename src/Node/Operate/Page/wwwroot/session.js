@@ -23,6 +23,16 @@ export const getToken = () => sessionStorage.getItem(tokenKey) ?? localStorage.g
 /** Whether the token is an operator or reader token of the cluster, rather than the node's own. */
 export const hasClusterToken = () => isTokenAssigned || /^weir-(operator|reader)-/.test(getToken());
 
+let role = '';
+
+/** @param {string} name the role of the cluster token; empty without one */
+export function setRole(name) {
+  role = name;
+}
+
+/** The node refuses every request of a reader that would change something. */
+export const isReader = () => role === 'reader';
+
 /**
  * @param {string} token
  * @param {boolean} stays for all tabs, and after the browser is closed

@@ -11,7 +11,7 @@ public enum AlertedProblems : byte { Warning, Error, None }
 
 /// <summary><c>alerting</c> notifies receivers of the problems in <c>weir status</c>, and of log lines that match
 /// rules.</summary>
-[ConfigurationBlock(BlockName)]
+[ConfigurationBlock(BlockName, IsRepeatable = true)]
 public sealed record AlertingOptions : IValidated
 {
     public const string BlockName = "alerting";

@@ -3,7 +3,9 @@ import { showControls } from '../ansi.js';
 import { post, useAnswer } from '../api.js';
 import { ago, count, duration, many, moment } from '../format.js';
 import { marked } from '../message.js';
-import { Act, Empty, Failure, Labels, Prose, Remedy, Search, State, Table, Title, Waiting, href } from '../parts.js';
+import {
+  Act, Empty, Failure, Labels, Prose, Remedy, Search, State, Table, Title, Waiting, href, useStableOrder,
+} from '../parts.js';
 import { html, useEffect, useRef, useState } from '../preact.js';
 
 /**
@@ -74,9 +76,12 @@ const showDetails = alert => html`
 const showDuration = alert =>
   (alert.state === 'event' ? '–' : duration((Date.parse(alert.resolved_at) - Date.parse(alert.since)) / 1000));
 
-/** @param {{ label: string, alerts: Alert[], columns: unknown[] }} props */
-const AlertTable = ({ label, alerts, columns }) => html`
-  <${Table} label=${label} rows=${alerts.slice(0, rowsMax)} keyOf=${(/** @type {Alert} */ alert) => alert.id}
+/** @param {Alert} alert */
+const keyOf = alert => alert.id;
+
+/** @param {{ label: string, alerts: Alert[], columns: unknown[], rows?: Alert[] }} props */
+const AlertTable = ({ label, alerts, columns, rows = alerts.slice(0, rowsMax) }) => html`
+  <${Table} label=${label} rows=${rows} keyOf=${keyOf}
     below=${showDetails} columns=${[
     ['Alert', alert => html`<a href=${linkToLines(alert)}>${alert.name}</a>`],
     ['State', alert => html`${showState(alert)}
@@ -86,6 +91,25 @@ const AlertTable = ({ label, alerts, columns }) => html`
     ...columns,
   ]} />
   ${alerts.length > rowsMax && html`<p>Showing ${rowsMax} of ${many(alerts.length, 'alert')}.</p>`}`;
+
+/**
+ * The node sorts alerts by their state, which would move a row when it is silenced.
+ * @param {{ label: string, alerts: Alert[], columns: unknown[] }} props
+ */
+function ActiveAlerts(props) {
+  const rows = useStableOrder(props.alerts.slice(0, rowsMax), keyOf);
+  return html`<${AlertTable} ...${props} rows=${rows} />`;
+}
+
+/** Weir's own problems with rules and receivers, such as a webhook that fails. */
+function AlertingProblems() {
+  const { data } = useAnswer('/api/v1/overview', 5);
+  /** @type {{ code: string, node: string, cause: string, remedy: string, remedySteps?: string[] }[]} */
+  const problems = data?.problems ?? [];
+  return problems.filter(({ code }) => code.startsWith('alert.')).map(problem => html`
+    <p key=${`${problem.node} ${problem.cause}`} class="failure" role="alert"><${Prose} text=${problem.cause} />
+      ${problem.remedy && html`<${Remedy} steps=${problem.remedySteps} text=${problem.remedy} />`}</p>`);
+}
 
 /** @param {{ silences: Silence[], columns: unknown[] }} props */
 const Silences = ({ silences, columns }) => html`
@@ -151,15 +175,17 @@ const MissingNodes = ({ nodes }) => nodes.length > 0 && html`
 
 /**
  * @param {{ answer: Record<string, any>, findings: Alert[], columns: unknown[], isWanted: boolean }} props
- *   `isWanted`: the URL points here
+ *   `findings` are those that match the search. `isWanted`: the URL points here
  */
 function Hosts({ answer: { unchecked, unchecked_count: total, role, ...answer }, findings, columns, isWanted }) {
   const section = useRef();
+  const hasFindings = answer.alerts.some((/** @type {Alert} */ alert) => alert.check);
   useEffect(() => { if (isWanted) section.current.scrollIntoView(); }, [isWanted]);
   return html`
     <section class="hosts" ref=${section}><h2>Hosts${answer.checks_workloads && ' and workloads'}</h2>
-      ${findings.length > 0 && html`<${AlertTable} label="Host findings" alerts=${findings} columns=${columns} />`}
-      ${role !== 'host' && findings.length === 0 && html`<p class="why">
+      ${findings.length > 0 && html`<${ActiveAlerts} label="Host findings" alerts=${findings} columns=${columns} />`}
+      ${hasFindings && findings.length === 0 && html`<p class="why">There are findings, but none that match.</p>`}
+      ${role !== 'host' && !hasFindings && html`<p class="why">
         No findings about disks, memory, ${answer.checks_workloads ? 'workloads' : 'containers'} or probes.
         ${' '}<a href=${href('services')}>Services</a> also shows trouble that has not lasted long enough.</p>`}
       ${answer.notes_on_findings.map((/** @type {string} */ note) => html`
@@ -172,11 +198,16 @@ function Hosts({ answer: { unchecked, unchecked_count: total, role, ...answer },
     </section>`;
 }
 
-/** @param {{ isConfigured: boolean }} props */
-const NoAlerts = ({ isConfigured }) => (isConfigured
-  ? html`<${Empty} title="No alerts found">Firing and pending alerts appear here.<//>` : html`
+/** @param {{ isConfigured: boolean, hidden: number }} props `hidden` alerts do not match the search */
+function NoAlerts({ isConfigured, hidden }) {
+  if (hidden > 0) {
+    return html`
+      <${Empty} title="No alerts that match">The search hides ${many(hidden, 'active alert')}.<//>`;
+  }
+  return isConfigured ? html`<${Empty} title="No alerts found">Firing and pending alerts appear here.<//>` : html`
     <${Empty} title="Alerting is not configured">
-      Start Weir with <code>WEIR_NOTIFY_URL</code>, or add an <code>alerting</code> block.<//>`);
+      Start Weir with <code>WEIR_NOTIFY_URL</code>, or add an <code>alerting</code> block.<//>`;
+}
 
 async function sendTest() {
   /** @type {{ error: string }[]} */
@@ -196,7 +227,7 @@ export function Alerts({ path: [part], token }) {
     ? `${data.evaluator} evaluates ${many(data.rules, 'rule')}` : 'Problems, lines and hosts'}>Alerts<//>`;
   /** @type {(text: string, action: string, parameters: (row: any) => string[][]) => unknown[]} */
   const actionColumn = (text, action, parameters) => (data.is_read_only ? [] : [['Action', row => html`
-    <${Act} run=${async () => {
+    <${Act} isDone=${row.state === 'silenced'} run=${async () => {
       await post(`${path}/${action}?${new URLSearchParams(parameters(row))}`);
       refresh();
     }}>${text}<//>`]]);
@@ -216,6 +247,7 @@ export function Alerts({ path: [part], token }) {
   return html`
     ${title}
     <${Failure} failure=${failure} />
+    ${!token?.tenants?.length && html`<${AlertingProblems} />`}
     <${MissingNodes} nodes=${data.missing_nodes} />
     <${Unrouted} names=${data.unrouted_alerts} />
     ${(data.is_configured || data.alerts.length > 0) && html`
@@ -225,8 +257,8 @@ export function Alerts({ path: [part], token }) {
             ${['30m', '2h', '1d', '7d'].map(one => html`<option key=${one} value=${one}>Silence for ${one}</option>`)}
           </select>
           ${data.is_configured && html`<${Act} run=${sendTest} busy="Sending…">Send a test<//>`}`}</div>`}
-    ${alerts.length > 0 ? html`<${AlertTable} label="Active alerts" alerts=${alerts} columns=${silenceColumn} />`
-      : active.length === 0 && html`<${NoAlerts} isConfigured=${data.is_configured} />`}
+    ${alerts.length > 0 ? html`<${ActiveAlerts} label="Active alerts" alerts=${alerts} columns=${silenceColumn} />`
+      : active.length === 0 && html`<${NoAlerts} isConfigured=${data.is_configured} hidden=${data.alerts.length} />`}
     ${hosts}
     ${data.silences.length > 0 && html`<${Silences} silences=${data.silences}
       columns=${actionColumn('End silence', 'unsilence', one => [['id', one.id]])} />`}

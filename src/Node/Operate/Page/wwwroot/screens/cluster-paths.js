@@ -45,11 +45,23 @@ function describe({ started_at: startedAt, is_running: isRunning, tested, nodes 
   return startedAt ? `Tested ${ago(startedAt)}.` : 'Test whether the fleet survives the loss of a writer.';
 }
 
-export function Paths() {
+/** @typedef {{ name: string, status: string, is_reachable: boolean }} Writer */
+
+/**
+ * @type {(report: Report, writers: Writer[]) => string[]} the writers that a good verdict counted on, and that are no
+ *   longer up
+ */
+const listLost = ({ verdict, groups }, writers) => (verdict === 'survives' ? groups : [])
+  .filter(group => group.is_writer).flatMap(group => group.names)
+  .filter(name => !writers.some(writer => writer.name === name && writer.status === 'up' && writer.is_reachable));
+
+/** @param {{ writers: Writer[] }} props */
+export function Paths({ writers }) {
   const { data, refresh } = useAnswer(route, 2);
   /** @type {Report | null} */
   const report = data;
   if (!report) return null;
+  const lost = listLost(report, writers);
   const start = async () => {
     await post(route);
     refresh();
@@ -60,9 +72,11 @@ export function Paths() {
       <p class="tools" style=${{ alignItems: 'center' }}>
         <${Act} run=${start}>Test all paths<//><small>${describe(report)}</small></p>
       <div class="tolerance" aria-live="polite">
-        ${report.summary.map(text => html`<p><${State} mood=${moods[report.verdict]}>${text}<//></p>`)}
+        ${lost.length > 0 ? html`
+          <p><${State} mood="late">The result is outdated: the fleet has since lost ${lost.join(', ')}.<//></p>`
+          : report.summary.map(text => html`<p><${State} mood=${moods[report.verdict]}>${text}<//></p>`)}
         ${report.notes.map(text => html`<p class="why">${text}</p>`)}
       </div>
-      ${report.groups.map(group => html`<${Origin} group=${group} />`)}
+      ${lost.length === 0 && report.groups.map(group => html`<${Origin} group=${group} />`)}
     </section>`;
 }

@@ -28,8 +28,15 @@ function stateOf(member, host) {
  */
 const isRecalled = member => member.version === '';
 
-/** @param {{ version: string, spool: { bytes: number, fragments: number } }} member */
-function describeBacklog(member) {
+/** The last report of a node that has stopped is from before it delivered its backlog. */
+const hasLeft = member => member.condition === 'left';
+
+/**
+ * @param {{ version: string, spool: { bytes: number, fragments: number } }} member
+ * @param host its record in the inventory, which has the backlog that it left behind
+ */
+function describeBacklog(member, host) {
+  if (hasLeft(member) && !isRecalled(member)) return host?.backlog_bytes > 0 ? bytes(host.backlog_bytes) : '–';
   if (isRecalled(member) && member.spool.bytes > 0) return bytes(member.spool.bytes);
   return member.spool.fragments > 0 ? many(member.spool.fragments, 'fragment') : '–';
 }
@@ -165,8 +172,8 @@ export function Cluster({ path: [wanted] }) {
     ['Unclean restarts', member => (member.unclean_restarts > 0 ? count(member.unclean_restarts) : '–'), 'number'],
     ['Components', member => (isRecalled(member) ? '–' : html`
       <a href=${`${href('components')}?node=${member.id}`}>${count(member.components)}</a>`), 'number'],
-    ['Backlog', describeBacklog, 'number'],
-    ['Spool on disk', member => (isRecalled(member) ? '–' : html`${bytes(member.spool.bytes)}
+    ['Backlog', member => describeBacklog(member, hostOf(member)), 'number'],
+    ['Spool on disk', member => (isRecalled(member) || hasLeft(member) ? '–' : html`${bytes(member.spool.bytes)}
       <small><${Bar} part=${member.spool.bytes / member.spool.bytes_max} />
         ${share(member.spool.bytes / member.spool.bytes_max)} of ${bytes(member.spool.bytes_max)}</small>`), 'number'],
     ['Actions', member => member.condition === 'alive' && !member.is_draining && html`
@@ -185,7 +192,7 @@ export function Cluster({ path: [wanted] }) {
     <${Pager} page=${cluster.page} size=${pageSize} setOffset=${setOffset} />
     <${Table} label="Nodes" columns=${columns} rows=${found} keyOf=${member => member.id}
       below=${member => (hostOf(member) && remedyOf(hostOf(member))) || Reasons({ member })} />
-    ${writers && !wanted && html`<${Paths} />`}
+    ${writers && !wanted && html`<${Paths} writers=${writers.members} />`}
     ${writers && html`<${Inventory} ...${inventory} wanted=${wanted} isListed=${isListed} />`}
     ${writers && !areWritersListed && html`<${Writers} writers=${writers} />`}
     ${cluster.broker && html`<${Broker} broker=${cluster.broker} names=${names} />`}

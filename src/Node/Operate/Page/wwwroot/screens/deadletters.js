@@ -2,7 +2,7 @@
 import { ask, get, post, useAnswer } from '../api.js';
 import { ago, bytes, count, many, moment, nanoseconds } from '../format.js';
 import { Message } from '../message.js';
-import { Act, Empty, Failure, Title, Waiting, endpointOf, href, tenantOf } from '../parts.js';
+import { Act, Empty, Failure, Title, Waiting, endpointOf, href, tenantOf, useStableOrder } from '../parts.js';
 import { html, useState } from '../preact.js';
 
 const perRequest = 1000;
@@ -14,11 +14,14 @@ async function read(path, options) {
   return { letters: await answer.json(), missing: answer.headers.get('Weir-Missing') };
 }
 
+/** The endpoint's message, without the stream, the times and the counts that differ from one push to the next. */
+const causeOf = ({ detail }) => detail.split('\n')[0].replace(/\{.*\}|\{.*/, '').replace(/\d+/g, '0');
+
 /** Letters that were refused for one reason, of one endpoint and tenant. */
 function groupsOf(letters) {
   const groups = new Map();
   for (const letter of letters) {
-    const key = [letter.endpoint, letter.tenant, letter.reason, letter.detail.replace(/\d+/g, '0')].join('\n');
+    const key = [letter.endpoint, letter.tenant, letter.reason, causeOf(letter)].join('\n');
     const group = groups.get(key) ?? { key, newest: letter, letters: [], entries: 0, bytes: 0 };
     group.letters.push(letter);
     group.entries += letter.entries;
@@ -41,6 +44,23 @@ async function steer(letters, verb) {
     }
   }
   return done;
+}
+
+/**
+ * Resends the letters beyond the listed ones too. All are listed first, so that none that is rejected again is resent.
+ * @returns {Promise<string>} what to say of it
+ */
+async function resendAll() {
+  let page = await read(`/api/v1/deadletters?limit=${perRequest}`);
+  let { letters, missing } = page;
+  while (page.letters.length >= perRequest) {
+    page = await read(`/api/v1/deadletters?limit=${perRequest}&after=${page.letters.at(-1).id}`);
+    letters = letters.concat(page.letters);
+    missing ??= page.missing;
+  }
+  const sent = `${many(await steer(letters, 'resend'), 'push', 'pushes')} sent again.`;
+  if (missing) throw new Error(`${sent} Others may remain: ${missing}`);
+  return sent;
 }
 
 /**
@@ -141,7 +161,7 @@ function Group({ group, refresh }) {
           ${isOpen ? 'Hide the sample' : 'Show a sample'}</button>
         <${Act} run=${then(async () => `${many(await steer(letters, 'resend'), 'push', 'pushes')} sent again.`)}>
           Send again<//>
-        <${Act} run=${() => save(letters)}>Export<//>
+        <${Act} onlyReads run=${() => save(letters)}>Export<//>
         <${Act} kind="danger" run=${then(async () =>
           `${many(await steer(letters, 'discard'), 'push', 'pushes')} discarded.`)} ask=${{
           title: `Discard ${many(group.entries, 'entry', 'entries')}?`, verb: 'Discard',
@@ -154,14 +174,16 @@ function Group({ group, refresh }) {
 
 export function DeadLetters() {
   const { data, failure, refresh } = useAnswer('/api/v1/deadletters?limit=1000', 10, read);
+  const groups = useStableOrder(groupsOf(data?.letters ?? []), group => group.key);
   if (!data) return html`<${Waiting} failure=${failure} />`;
-  const groups = groupsOf(data.letters);
   return html`
     <${Title} note="Data that an endpoint rejected stays here until you resend or discard it.">Dead letters<//>
     <${Failure} failure=${failure} />
     ${data.missing && html`<${Failure} failure=${{ message: `The list is incomplete. ${data.missing}` }} />`}
     ${data.letters.length >= perRequest && html`
       <p class="why">The oldest ${count(data.letters.length)} pushes are shown. Resolve them to see more.</p>`}
+    ${(groups.length > 1 || data.letters.length >= perRequest) && html`
+      <p class="tools"><${Act} run=${() => resendAll().finally(refresh)} busy="Sending …">Send all again<//></p>`}
     ${groups.length === 0 ? html`
       <${Empty} title="No dead letters">
         The <a href=${href('flow')}>Overview</a> accounts for every line, including discarded ones.<//>`

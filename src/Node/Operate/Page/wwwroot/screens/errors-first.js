@@ -1,18 +1,20 @@
 // The first occurrence of a kind of error, with what its service logged around it, and the others just before it.
 import { get, useAnswer } from '../api.js';
 import { createJoiner } from '../entries.js';
-import { exactly, many, nanoseconds } from '../format.js';
+import { duration, exactly, many, nanoseconds } from '../format.js';
+import { idOf } from '../identity.js';
 import { nameOf } from '../lines.js';
 import { Failure, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { scopeOf, usePrefixes } from '../scopes.js';
 import { placeOf } from './logs-line.js';
 import { Cells } from './logs-list.js';
-import { idOf, parametersOf } from './logs-model.js';
+import { parametersOf } from './logs-model.js';
+import { readEntryPages } from './logs-pages.js';
 
 /**
  * @typedef {import('./logs-model.js').Line} Line
- * @typedef {{ first: Line, before: Line[], after: Line[], searched: import('./logs-model.js').Reach }} Onset
+ * @typedef {{ first: Line, before: Line[], after: Line[], missing: string[], isCut: boolean }} Onset
  *   `before` is of all services, newest first. `after` is of the error's own stream, oldest first
  * @typedef {{ entry: Line, repeats: number }} Row
  */
@@ -20,7 +22,7 @@ import { idOf, parametersOf } from './logs-model.js';
 const lead = 120_000; // milliseconds
 const explainedWithin = 1000; // milliseconds: PostgreSQL's DETAIL and STATEMENT follow their error at once
 const explanationsMax = 5;
-const entriesMax = 1000;
+const entriesMax = 50_000;
 const rowsMax = 25;
 const rowsPerSource = 8;
 const day = 86_400; // seconds: what was written does not change
@@ -39,7 +41,8 @@ const listAfter = (entries, entry) => entries.slice(entries.findIndex(other => i
 /** @type {(first: Line, options: { signal: AbortSignal }) => Promise<Line[]>} */
 async function readExplanations(first, options) {
   const { lines } = await get(`/api/v1/logs/context?${parametersOf({
-    stream: placeOf(first).stream, at: first.timestamp, node: first.node, lines: explanationsMax, entries: 'true',
+    stream: placeOf(first).stream, at: first.timestamp, node: first.node, tenant: first.tenant,
+    lines: explanationsMax, entries: 'true',
   })}`, options);
   return listAfter(createJoiner()(lines), first).filter(entry => {
     const delay = Number(BigInt(entry.timestamp) - BigInt(first.timestamp)) / 1e6;
@@ -52,11 +55,15 @@ async function readOnset(path, options) {
   const [first] = createJoiner()((await get(path, options)).lines);
   if (!first) return null;
   const since = new Date(nanoseconds(first.timestamp).getTime() - lead).toISOString();
-  const { lines, searched } = await get(`/api/v1/logs?${parametersOf({
-    since, until: `${BigInt(first.timestamp) + 1n}`, tenant: first.tenant, limit: entriesMax, entries: 'true',
-  })}`, options);
+  const range = { since, until: `${BigInt(first.timestamp) + 1n}`, tenant: first.tenant };
+  const missing = new Set();
+  let entries = [];
+  for await (const page of readEntryPages(range, missing, options.signal)) {
+    entries = entries.concat(page);
+    if (entries.length > entriesMax) break;
+  }
   const after = await readExplanations(first, options);
-  return { first, before: listAfter(createJoiner()(lines), first), after, searched };
+  return { first, before: listAfter(entries, first), after, missing: [...missing], isCut: entries.length > entriesMax };
 }
 
 /**
@@ -92,9 +99,10 @@ function condense(entries) {
 }
 
 /** @param {{ onset: Onset, isEarliest: boolean }} props `isEarliest`: no entry is stored before the range */
-export function FirstOccurrence({ onset: { first, before, after, searched }, isEarliest }) {
+export function FirstOccurrence({ onset: { first, before, after, missing, isCut }, isEarliest }) {
   const [expanded, setExpanded] = useState(/** @type {Line | null} */ (null));
   const prefixOf = usePrefixes([first, ...before]);
+  const showsNode = before.some(entry => entry.node !== first.node);
   const time = nanoseconds(first.timestamp);
   const own = before.filter(entry => sourceOf(entry) === sourceOf(first));
   const others = before.filter(entry => sourceOf(entry) !== sourceOf(first) && !isOfWeir(entry));
@@ -102,13 +110,16 @@ export function FirstOccurrence({ onset: { first, before, after, searched }, isE
   const list = rows => rows.map(({ entry, repeats }, row) => html`
     <li key=${row} class=${`row ${entry === first ? 'active' : repeats > 1 ? 'routine' : ''}`}
       data-expanded=${entry === expanded}>
-      <${Cells} line=${entry} marks=${null} showsNode=${searched.nodes > 1} isExpanded=${entry === expanded}
+      <${Cells} line=${entry} marks=${null} showsNode=${showsNode} isExpanded=${entry === expanded}
         prefix=${prefixOf(entry)} toggle=${() => setExpanded(entry === expanded ? null : entry)} />
       ${repeats > 1 && html`<small title=${`${repeats} similar entries`}>×${repeats}</small>`}</li>`);
   return html`
     <div class="onset" tabindex="-1">
       <h3>First occurrence${!isEarliest && ' in this range'} <small>${exactly(time)}</small></h3>
-      <${Failure} failure=${searched.missing.length > 0 && { message: searched.missing.join('\n') }} />
+      <${Failure} failure=${missing.length > 0 && { message: missing.join('\n') }} />
+      ${isCut && html`
+        <p class="why gaps">The two minutes before it have too many lines, so only the last${' '}
+          ${duration((Number(first.timestamp) - Number(before.at(-1).timestamp)) / 1e9)} were read.</p>`}
       <ol aria-label="Its own service">
         ${list([...condense(own), ...[first, ...after].map(entry => ({ entry, repeats: 1 }))])}</ol>
       <p class="why">${others.length === 0 ? 'No entry of another service was found just before it.'

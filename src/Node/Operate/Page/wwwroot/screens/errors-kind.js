@@ -4,6 +4,7 @@ import { copyText } from '../field-table.js';
 import { parseJson, parseLogfmt } from '../fields.js';
 import { isLogQl } from '../filter.js';
 import { ago, count, exactly, many, moment, nanoseconds, withLocalTimes } from '../format.js';
+import { idOf } from '../identity.js';
 import { isNested, textOf } from '../json.js';
 import { marked } from '../message.js';
 import { Empty, Failure, Labels, Waiting, href } from '../parts.js';
@@ -14,7 +15,7 @@ import { errorsPathOf, wantedErrorsOf, withinScope } from './errors-model.js';
 import { SilenceButton } from './errors-silence.js';
 import { Change } from './errors.js';
 import { placeOf } from './logs-line.js';
-import { idOf, parametersOf } from './logs-model.js';
+import { parametersOf } from './logs-model.js';
 import { LogsTabs } from './logs-tabs.js';
 import { partialOf, useOnce } from './patterns-model.js';
 import { Trend } from './patterns.js';
@@ -62,12 +63,14 @@ function Facts({ kind, prefix, since }) {
 }
 
 /** @param {{ kind: Kind, prefix: string, wanted: import('./logs-model.js').Wanted }} props */
-function Details({ kind, prefix, wanted: { since, until, node } }) {
+function Details({ kind, prefix, wanted: { filter: typed, contains, since, until, node } }) {
   const { entry } = kind;
-  const filter = withinScope(`error_kind=${kind.id}`, kind);
+  const filter = withinScope(`${typed} error_kind=${kind.id}`, kind);
   const search = { filter, tenant: kind.tenant, node, ...kind.count > 0 && { since, until } };
   const text = entry && unfold(entry);
-  const { data: onset, failure } = useOnset(search);
+  const { data: onset, failure } = useOnset({ ...search, contains });
+  /** @param {Record<string, string>} [more] */
+  const linkTo = more => `${href('logs')}?${parametersOf({ ...search, whole: contains ? '' : 'on', ...more })}`;
   const opened = onset && { order: 'oldest', line: idOf(onset.first), ...placeOf(onset.first) };
   const article = useRef();
   const showOnset = () => {
@@ -81,10 +84,10 @@ function Details({ kind, prefix, wanted: { since, until, node } }) {
       ${kind.deploy && html`<p class="deploy">${showControls(kind.deploy)}</p>`}
       <${Facts} kind=${kind} prefix=${prefix} since=${since} />
       <p class="tools">
-        <a class="button" href=${`${href('logs')}?${parametersOf(search)}`}>Show all entries</a>
+        <a class="button" href=${linkTo()}>Show all entries</a>
         ${onset && html`
           <button type="button" onClick=${showOnset}>Show how it began</button>
-          <a class="button" href=${`${href('logs')}?${parametersOf({ ...search, ...opened })}`}>Show the context</a>`}
+          <a class="button" href=${linkTo(opened)}>Show the context</a>`}
         ${entry && html`
           <button type="button" onClick=${() => copyText(removeSequences(text))}>Copy</button>`}
         <${SilenceButton} kind=${kind} />
@@ -117,7 +120,7 @@ export function ErrorKind({ id, query }) {
       ${data ? html`<${Failure} failure=${partialOf(data.basis)} />` : html`<${Waiting} failure=${failure} />`}
       ${(ofScope.length > 0 ? ofScope : kinds).map(kind => html`
         <${Details} key=${`${kind.tenant} ${kind.scope} ${kind.service}`} kind=${kind} prefix=${prefixOf(kind)}
-          wanted=${wanted} />`)}
+          wanted=${{ ...wanted, filter }} />`)}
       ${data?.errors.length === 0 && html`
         <${Empty} title="No stored entry has this kind">
           Its entries may have left the embedded store, or come from a node that stores no lines.

@@ -30,7 +30,7 @@ export function useLastLines() {
       const show = () => {
         if (got.length === 0) return;
         const fresh = join(got.splice(0));
-        setSeen(before => prepend(before, fresh, linesShown));
+        setSeen(before => prepend({ lines: before, removed: 0 }, fresh, linesShown).lines);
       };
       const painter = setInterval(show, 250);
       let lines = 0;
@@ -69,7 +69,7 @@ export function LastLines({ lines }) {
       <h2 id="lines">Latest lines</h2>
       ${lines.length === 0 ? html`<p class="waiting">No new lines since you opened this page.</p>` : html`
         <ol class="lines">${lines.map(line => html`
-          <li key=${line.timestamp + line.line}>
+          <li key=${line}>
             <time>${moment(nanoseconds(line.timestamp))}</time>
             <${Origin} line=${line} prefix=${prefixOf(line)} showsSource=${Boolean(line.pod) || isAmbiguous(line)} />
             <${Message} line=${line} frames=${line.rest} />

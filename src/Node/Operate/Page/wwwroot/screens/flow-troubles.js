@@ -24,17 +24,28 @@ export const listTroubled = (services, answer) => services
   .filter(service => !answer?.alerts?.some(alert => hasAlert(service, alert)))
   .filter(service => !service.is_trouble_silenced);
 
-/** @type {(title: string, services: Service[]) => string} */
-function nameServices(title, services) {
-  const names = services.slice(0, namesMax).map(service => showControls(idOfService(service))).join(', ');
-  return names && `${title}: ${names}${services.length > namesMax ? ` and ${services.length - namesMax} more` : ''}.`;
+/** @type {(title: string, names: string[]) => string} */
+function listNames(title, names) {
+  const shown = names.slice(0, namesMax).map(showControls).join(', ');
+  return shown && `${title}: ${shown}${names.length > namesMax ? ` and ${names.length - namesMax} more` : ''}.`;
 }
 
+/** @param {Service} service */
+const isStopped = service => !service.trouble && !service.is_finished_run && !service.is_gone
+  && (['exited', 'paused', 'inactive'].includes(service.state) || service.wanted_replicas === 0);
+
 /**
- * Names the troubles that remain under a green headline.
+ * Names the troubles that remain under a green headline, and the services that were stopped on purpose.
  * @param {Service[]} services
+ * @param {Alert[]} alerts
  */
-export const describeExcused = services => [
-  nameServices('Failed before Weir watched', services.filter(service => service.is_trouble_inherited)),
-  nameServices('Silenced', services.filter(service => service.trouble && !service.is_trouble_inherited)),
-].filter(Boolean).join(' ');
+export function describeExcused(services, alerts) {
+  const silenced = services.filter(service => service.trouble && !service.is_trouble_inherited);
+  const others = alerts.filter(alert =>
+    alert.state === 'silenced' && !silenced.some(service => hasAlert(service, alert)));
+  return [
+    listNames('Failed before Weir watched', services.filter(service => service.is_trouble_inherited).map(idOfService)),
+    listNames('Silenced', [...silenced.map(idOfService), ...new Set(others.map(alert => alert.name))]),
+    listNames('Stopped', services.filter(isStopped).map(idOfService)),
+  ].filter(Boolean).join(' ');
+}

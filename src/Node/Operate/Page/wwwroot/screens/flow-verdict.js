@@ -139,16 +139,22 @@ function describeChecked(alerts, errors) {
   const unstored = errors?.unstored_nodes;
   const isJudged = !isHost && alerts?.unchecked && (alerts.role !== 'writer' || alerts.evaluator);
   const gaps = isHost ? 0 : alerts?.unchecked_count ?? 0;
+  /** @type {Alert[]} */
+  const silenced = alerts?.alerts?.filter((/** @type {Alert} */ alert) => alert.state === 'silenced') ?? [];
+  const isEmptyStore = !hasLines && errors?.basis.searched.stores > 0;
   const absent = [
-    !isHost && alerts?.is_configured && 'firing alerts', isJudged && 'host findings',
+    !isHost && alerts?.is_configured && silenced.every(alert => alert.check) && 'firing alerts',
+    isJudged && 'host findings',
     hasLines && 'new errors in the stored lines',
   ].filter(Boolean);
   return [
     absent.length > 0 && `No ${joinWords(absent, 'or')}.`,
     isHost && 'Alerts and host findings are in the web UI of a writer.',
     gaps > 0 && `The host checks cannot see ${many(gaps, 'part')}: see Alerts.`,
-    (unstored ?? Number(!hasLines)) > 0 && `Errors${hasLines ? ` on ${many(unstored, 'node')}` : ''} are unknown${
-      unstored <= sampledNodesMax ? ' between live samples' : ''}: to keep a copy in the embedded store,`
+    isEmptyStore && 'The embedded store has no recent lines.',
+    !isEmptyStore && (unstored ?? Number(!hasLines)) > 0
+      && `Errors${hasLines ? ` on ${many(unstored, 'node')}` : ''} are unknown${
+        unstored <= sampledNodesMax ? ' between live samples' : ''}: to keep a copy in the embedded store,`
       + ' start with --store.copy 3d (Helm: store.copy=3d).',
   ].filter(Boolean).join(' ');
 }
@@ -217,8 +223,10 @@ export function useSymptoms(problems, listing) {
     others: services.filter(service => !failing.includes(service)),
     running: describeRunning(listing.data),
     doubts: listDoubts(alerts, errors, listing),
-    checked: [describeChecked(alerts.data, errors.data), describeExcused(listed), describePlatforms(listing.data)]
-      .filter(Boolean).join(' '),
+    checked: [
+      describeChecked(alerts.data, errors.data), describeExcused(listed, alerts.data?.alerts ?? []),
+      describePlatforms(listing.data),
+    ].filter(Boolean).join(' '),
     isLoading: [alerts, errors, listing].some(({ data, failure }) => !data && !failure),
   };
 }

@@ -6,6 +6,7 @@ import { isFleet } from '../navigation.js';
 import { Act, Empty, Failure, Prose, Remedy, Waiting, capital, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { River } from '../river.js';
+import { hasClusterToken } from '../session.js';
 import { reload } from './configuration.js';
 import { Balance, balancesOf } from './flow-balance.js';
 import { LastLines, useLastLines } from './flow-lines.js';
@@ -30,10 +31,10 @@ const whereAndWhen = ({ node, moreNodes, since }) => [
 /** What can be done at once. */
 function Remedies({ problem, own, lanes, refresh }) {
   const lane = problem.code !== 'endpoint.queries_rejected' && lanes.find(({ id }) => problem.link === `lanes/${id}`);
-  const isOwnFile = problem.link === 'configuration' && problem.node === own;
+  const isOwnFile = problem.link === 'configuration' && problem.node === own && !hasClusterToken();
   return (lane || isOwnFile) && html`
     <div class="actions start">
-      ${lane && html`<${LaneActions} lane=${lane} refresh=${refresh} />`}
+      ${lane && html`<${LaneActions} lane=${lane} lanes=${lanes} refresh=${refresh} />`}
       ${isOwnFile && html`<${Act} run=${() => reload().finally(refresh)}>Reload<//>`}
     </div>`;
 }

@@ -3,9 +3,9 @@ import { post, useAnswer } from '../api.js';
 import { bytes, count, duration, many, rate, share } from '../format.js';
 import {
   Act, Bar, Empty, Failure, Incomplete, Search, State, Table, Title, Waiting, endpointOf, href, isOfBroker, isStarved,
-  moodOf,
+  moodOf, tenantOf, useStableOrder,
 } from '../parts.js';
-import { html, useEffect, useRef, useState } from '../preact.js';
+import { html, useEffect, useState } from '../preact.js';
 
 const order = ['wrong', 'late', 'paused', 'plain', 'well'];
 
@@ -26,8 +26,10 @@ function NextTry({ at }) {
 }
 
 const steer = (lane, verb, text) => async () => {
-  await post(`/api/v1/lanes/${lane.id}/${verb}`);
-  return text;
+  const { unreached_writers: unreached } = await (await post(`/api/v1/lanes/${lane.id}/${verb}`)).json();
+  if (!unreached?.length) return text;
+  throw new Error([text, ...unreached.map(writer =>
+    `The writer ${writer} is unreachable, and keeps the lane's former state until it reaches another one.`)].join(' '));
 };
 
 async function retry(lane) {
@@ -38,9 +40,23 @@ async function retry(lane) {
 }
 
 async function discard(lane) {
-  const answer = await (await post(`/api/v1/lanes/${lane.id}/discard`)).json();
-  if (answer.errors.length > 0) throw new Error(answer.errors.join('\n'));
-  return `${many(answer.discarded_entries, 'entry', 'entries')} discarded${answer.has_more ? '; there are more' : ''}.`;
+  for (let entries = 0; ;) {
+    const answer = await (await post(`/api/v1/lanes/${lane.id}/discard`)).json();
+    entries += answer.discarded_entries;
+    const text = `${many(entries, 'entry', 'entries')} discarded.`;
+    if (answer.errors.length > 0) throw new Error([text, ...answer.errors].join('\n'));
+    if (!answer.has_more) return text;
+  }
+}
+
+/** A lane has the same id on all nodes, and a discard deletes the backlog of each. */
+function describeDiscard(lane, lanes) {
+  const parts = lanes.filter(part => part.id === lane.id && part.backlog_bytes > 0);
+  const total = parts.reduce((sum, part) => sum + part.backlog_bytes, 0);
+  const nodes = new Set(parts.map(part => part.node)).size;
+  const tenant = tenantOf(lane) ? `of the tenant ${tenantOf(lane)}` : 'without a tenant';
+  return `The backlog ${tenant} for ${endpointOf(lane)} will be permanently deleted: ${bytes(total)} on `
+    + `${many(nodes, 'node')}.`;
 }
 
 /** Waits for an endpoint that no node has any more. */
@@ -48,13 +64,12 @@ const isLeftOver = lane => lane.state === 'orphaned' && lane.backlog_bytes > 0;
 
 const waitsToTry = new Set(['throttled', 'retrying', 'misconfigured']);
 
-/** What an operator can do with a lane. */
-export const LaneActions = ({ lane, refresh }) => {
-  const then = run => async () => {
-    const text = await run();
-    refresh();
-    return text;
-  };
+/**
+ * What an operator can do with a lane.
+ * @param lanes those of all nodes
+ */
+export const LaneActions = ({ lane, lanes, refresh }) => {
+  const then = run => () => run().finally(refresh);
   return html`
     ${!lane.is_paused && waitsToTry.has(lane.state) && html`<${Act} run=${then(() => retry(lane))}>Retry now<//>`}
     ${lane.is_paused
@@ -63,8 +78,7 @@ export const LaneActions = ({ lane, refresh }) => {
           Pause<//>`}
     ${isLeftOver(lane) && html`
       <${Act} kind="danger" run=${then(() => discard(lane))} ask=${{
-        title: 'Discard the backlog?', verb: 'Discard',
-        text: `${bytes(lane.backlog_bytes)} for ${lane.endpoint} will be permanently deleted on all nodes.`,
+        title: 'Discard the backlog?', verb: 'Discard', text: describeDiscard(lane, lanes),
       }}>Discard<//>`}`;
 };
 
@@ -80,34 +94,40 @@ const Why = ({ lane }) => (isLeftOver(lane) ? html`
       ${' '}<a href=${href('deadletters')}>${many(lane.refused_lately, 'entry', 'entries')} refused lately</a>`}
   </p>`);
 
-/** Worst first when the screen opens; from then on each lane keeps its place, so that nobody presses a wrong button. */
-function useOrder(lanes) {
-  const places = useRef(new Map());
-  const idOf = lane => `${lane.id} ${lane.node} ${lane.partition}`;
-  const fresh = lanes.filter(lane => !places.current.has(idOf(lane)))
-    .sort((a, b) => order.indexOf(moodOf(a)) - order.indexOf(moodOf(b)) || b.backlog_bytes - a.backlog_bytes);
-  for (const lane of fresh) places.current.set(idOf(lane), places.current.size);
-  return [...lanes].sort((a, b) => places.current.get(idOf(a)) - places.current.get(idOf(b)));
+const keyOf = lane => `${lane.id} ${lane.node} ${lane.partition}`;
+
+const worstFirst = (a, b) => order.indexOf(moodOf(a)) - order.indexOf(moodOf(b)) || b.backlog_bytes - a.backlog_bytes;
+
+/** @returns {[string, string]} the mood and the text */
+function stateOf(lane, blocking) {
+  if (moodOf(lane) === 'well' && isStarved(lane, blocking)) return ['late', 'Sources blocked by another lane'];
+  if (lane.is_paused) return ['paused', words.paused];
+  return [moodOf(lane), lane.refused_lately > 0 ? 'Entries rejected' : words[lane.state]];
 }
 
 export function Lanes({ path: [wanted] }) {
   const { data: cluster, failure, refresh } = useAnswer('/api/v1/cluster', 3);
   const [search, setSearch] = useState('');
-  const lanes = useOrder(cluster?.lanes ?? []);
+  const lanes = useStableOrder(cluster?.lanes.toSorted(worstFirst) ?? [], keyOf);
   if (!cluster) return html`<${Waiting} failure=${failure} />`;
   const members = new Map(cluster.members.map(member => [member.id, member]));
-  const textOf = lane => `${lane.endpoint} ${lane.tenant} ${lane.destination} ${lane.state}`.toLowerCase();
-  const found = lanes.filter(lane => (wanted ? lane.id === wanted : textOf(lane).includes(search.toLowerCase())));
   const blocking = lanes.filter(lane => lane.blocked_sources?.length > 0);
+  const nodeOf = lane => members.get(lane.node)?.name ?? lane.node;
+  const textOf = lane => [
+    lane.endpoint, endpointOf(lane), lane.tenant && `tenant ${lane.tenant}`, lane.destination, nodeOf(lane), lane.state,
+    stateOf(lane, blocking)[1], lane.last_error,
+  ].join(' ').toLowerCase();
+  const found = lanes.filter(lane => (wanted ? lane.id === wanted : textOf(lane).includes(search.toLowerCase())));
   const columns = [
     ['Destination', lane => html`
       <b>${endpointOf(lane)}</b>
       <small>${lane.tenant && `tenant ${lane.tenant} · `}${lane.destination}${
         isOfBroker(lane) && ', on to its writers'}</small>`, 'wide'],
-    members.size > 1 && ['Node', lane => members.get(lane.node)?.name ?? lane.node],
-    ['State', lane => (moodOf(lane) === 'well' && isStarved(lane, blocking)
-      ? html`<${State} mood="late">Sources blocked by another lane<//>` : html`<${State} mood=${moodOf(lane)}>
-      ${lane.is_paused ? words.paused : lane.refused_lately > 0 ? 'Entries rejected' : words[lane.state]}<//>`)],
+    members.size > 1 && ['Node', nodeOf],
+    ['State', lane => {
+      const [mood, text] = stateOf(lane, blocking);
+      return html`<${State} mood=${mood}>${text}<//>`;
+    }],
     ['Waiting', lane => {
       const budget = members.get(lane.node)?.spool?.bytes_max;
       const part = budget ? lane.backlog_bytes / budget : 0;
@@ -117,7 +137,7 @@ export function Lanes({ path: [wanted] }) {
     }, 'number'],
     ['Oldest', lane => (lane.backlog_bytes > 0 ? duration(lane.lag_seconds) : '–'), 'number'],
     ['Rate', lane => (lane.bytes_per_second >= 1 ? rate(lane.bytes_per_second) : '–'), 'number'],
-    ['Actions', lane => html`<${LaneActions} lane=${lane} refresh=${refresh} />`, 'act'],
+    ['Actions', lane => html`<${LaneActions} lane=${lane} lanes=${lanes} refresh=${refresh} />`, 'act'],
   ];
   return html`
     <${Title} note="A lane is the queue for one endpoint and tenant. Each lane retries independently.">Lanes<//>
@@ -127,10 +147,11 @@ export function Lanes({ path: [wanted] }) {
       : cluster.lanes.length > 5 && html`
         <div class="tools"><${Search} value=${search} set=${setSearch} label="Endpoint, tenant or state" /></div>`}
     ${found.length > 0 ? html`
-      <${Table} label="Lanes" columns=${columns} rows=${found} keyOf=${lane => lane.id + lane.node + lane.partition}
+      <${Table} label="Lanes" columns=${columns} rows=${found} keyOf=${keyOf}
         below=${lane => (lane.last_error || isLeftOver(lane)) && html`<${Why} lane=${lane} />`} />`
       : cluster.lanes.length > 0 ? html`
-        <${Empty} title="No such lane">It may have nothing to send any more.<//>` : !cluster.missing?.length && html`
+        <${Empty} title=${wanted ? 'No such lane' : 'No lane matches'}>
+          ${wanted && 'It may have nothing to send any more.'}<//>` : !cluster.missing?.length && html`
         <${Empty} title="Nothing has been sent yet">A lane appears with the first line for an endpoint. Check under
           ${' '}<a href=${href('components')}>Components</a> that a source finds its files.<//>`}`;
 }

@@ -1,5 +1,6 @@
 // The levels, labels and nodes of the lines that match, with their numbers. A press narrows the search to one.
 import { showControls } from '../ansi.js';
+import { fieldsOf, nameInFilter } from '../fields.js';
 import { hasLabel, isLogQl, toggleLabel } from '../filter.js';
 import { count, many } from '../format.js';
 import { html, useMemo, useState } from '../preact.js';
@@ -49,6 +50,14 @@ export function LabelGroups({ counts, wanted: { filter, node }, loaded, go }) {
   const choiceOf = (name, text, lines) => ({
     text, lines, isOn: hasLabel(filter, name, text), press: () => go({ filter: toggleLabel(filter, name, text) }),
   });
+  /** @type {typeof choiceOf} */
+  const choiceOfField = (name, value, lines) => ({
+    text: value, lines, isOn: hasLabel(filter, name, value) || hasLabel(filter, `.${name}`, value),
+    press: () => {
+      const { parser } = fieldsOf(loaded.find(line => fieldsOf(line).has(name))).get(name);
+      go({ filter: toggleLabel(filter, nameInFilter({ name, value, parser }, filter, loaded), value) });
+    },
+  });
   /** @param {string} name */
   const valuesOf = name =>
     counts.labels.filter(label => label.name === name).map(({ value, lines }) => choiceOf(name, value, lines));
@@ -79,6 +88,6 @@ export function LabelGroups({ counts, wanted: { filter, node }, loaded, go }) {
         <h2>Fields <small>in the newest ${many(Math.min(loaded.length, sampleMax), 'line')}</small></h2>`}
       ${fields.map(({ name, values }) => html`
         <${Group} key=${`field ${name}`} title=${name}
-          choices=${values.map(([value, lines]) => choiceOf(name, value, lines))} />`)}
+          choices=${values.map(([value, lines]) => choiceOfField(name, value, lines))} />`)}
     </section>`;
 }

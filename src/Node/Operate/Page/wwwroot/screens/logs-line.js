@@ -35,21 +35,24 @@ export const placeOf = line => ({
 });
 
 /**
- * @param {{ query: URLSearchParams, listed: Line | undefined, marks: RegExp | null,
+ * @param {{ query: URLSearchParams, listed: Line | undefined, lines: Line[], marks: RegExp | null,
  *   go: (change: Record<string, string>) => void, close: () => void, isOldestFirst: boolean,
  *   columns: import('./logs-columns.js').Columns }} props
  */
-export function OpenLine({ query, listed, marks, go, close, isOldestFirst, columns }) {
+export function OpenLine({ query, listed, lines, marks, go, close, isOldestFirst, columns }) {
   const [id, filter] = [query.get('line'), query.get('filter') ?? ''];
   const around = Math.min(Number(query.get('around')) || aroundAtFirst, aroundMax);
   const at = id.split('-')[0].padStart(19, '0');
-  const { data, failure } = useAnswer(`/api/v1/logs/context?${
-    parametersOf({ stream: query.get('stream'), at, node: query.get('on'), lines: around, entries: 'true' })}`, day);
+  const { data, failure } = useAnswer(`/api/v1/logs/context?${parametersOf({
+    stream: query.get('stream'), at, node: query.get('on'), tenant: query.get('tenant'), lines: around, entries: 'true',
+  })}`, day);
   /** @type {Line[]} */
   const near = useMemo(() => createJoiner()(data?.lines ?? []), [data]);
   const exact = near.findIndex(entry => indexOf(linesOf(entry), id) >= 0);
-  // A stage may have changed its text.
-  const index = exact >= 0 ? exact : near.findIndex(line => line.timestamp.padStart(19, '0') === at);
+  // A stage may have changed its text, or a tail may have cut it.
+  const atOnce = near.filter(entry => linesOf(entry).some(one => one.timestamp.padStart(19, '0') === at));
+  const similar = atOnce.find(entry => listed && entry.line.startsWith(listed.line.slice(0, -1))) ?? atOnce[0];
+  const index = exact >= 0 ? exact : near.indexOf(similar);
   const line = near[exact] ?? listed ?? near[index];
   const shown = index < 0 ? [] : near.slice(Math.max(0, index - around), index + around + 1);
   if (!isOldestFirst) shown.reverse();
@@ -83,7 +86,7 @@ export function OpenLine({ query, listed, marks, go, close, isOldestFirst, colum
         <pre ref=${text} class=${whole.includes('\n') ? 'entry' : ''} tabindex="0">${marked(whole, marks)}</pre>
         ${cutBytes > 0 && html`<p class="why">${count(cutBytes)} more bytes are not shown.</p>`}
         <${FieldTable} line=${{ ...line, fields }} filter=${filter} setFilter=${text => go({ filter: text })}
-          tenant=${query.get('tenant') ?? ''} marks=${marks} columns=${columns} />
+          tenant=${query.get('tenant') ?? ''} marks=${marks} columns=${columns} lines=${lines} />
         <p class="labels">${Object.entries(line.labels).map(([name, value]) => html`
           <button type="button" key=${name} aria-pressed=${hasLabel(filter, name, value)}
             onClick=${() => go({ filter: toggleLabel(filter, name, value) })}>

@@ -1,5 +1,6 @@
 // The lines that were found. Only the rows that can be seen are drawn, so many thousands cost no more than a few.
 import { nanoseconds } from '../format.js';
+import { idOf } from '../identity.js';
 import { moodOfLevel } from '../lines.js';
 import { Message, singleRow } from '../message.js';
 import { Origin, useAmbiguity } from '../origins.js';
@@ -7,9 +8,9 @@ import { html, useEffect, useRef, useState } from '../preact.js';
 import { usePrefixes } from '../scopes.js';
 import { copyRows } from '../selection.js';
 import { ColumnCells, ColumnHeads } from './logs-columns.js';
-import { idOf, indexOf } from './logs-model.js';
+import { indexOf } from './logs-model.js';
 import { NewestButton } from './logs-newest.js';
-import { useWindow } from './logs-rows.js';
+import { findRow, useWindow } from './logs-rows.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
 
@@ -53,10 +54,10 @@ export function LineList({
   lines, marks, opened, open, loadMore, wraps, showsNode, isOldestFirst, isOneService, columns, live,
 }) {
   const box = useRef();
-  const [moved, setMoved] = useState(''); // the id of the row that the keys are on
+  const [moved, setMoved] = useState(/** @type {Line | null} */ (null)); // the row that the keys are on
   const [expanded, setExpanded] = useState(/** @type {Line[]} */ ([]));
   const { first, end, top, padding, show, onScroll } = useWindow(box, lines, Boolean(opened));
-  const active = indexOf(lines, moved || opened);
+  const active = moved ? findRow(lines, moved) : indexOf(lines, opened);
   const isAmbiguous = useAmbiguity(lines);
   const prefixOf = usePrefixes(isOneService ? [] : lines);
   const isDetailed = showsNode || lines.some(isAmbiguous) || lines.some(prefixOf);
@@ -84,19 +85,19 @@ export function LineList({
     if (step === undefined && event.key !== 'Enter') return;
     event.preventDefault();
     const line = lines[Math.max(0, Math.min(lines.length - 1, active + (step ?? 0)))];
-    setMoved(idOf(line));
+    setMoved(line);
     if (step === undefined) open(idOf(line) === opened ? null : line);
   };
   /** @param {Line} line */
   const press = line => {
     if (!getSelection().isCollapsed) return; // somebody has marked text to copy it
-    setMoved(idOf(line));
+    setMoved(line);
     open(idOf(line) === opened ? null : line);
   };
   const jump = () => {
     getSelection().removeAllRanges();
     if (opened) open(null); // an open line holds the list in place
-    setMoved(opened ? idOf(lines[0]) : '');
+    setMoved(opened ? lines[0] : null);
     show(0);
     box.current.focus({ preventScroll: true });
   };

@@ -1,6 +1,8 @@
 // What the Logs screen asks the node, and how it holds the lines.
-import { get } from '../api.js';
-import { createJoiner, linesOf } from '../entries.js';
+import { announceRetry, get, isTemporary, retryAfter } from '../api.js';
+import { createJoiner } from '../entries.js';
+import { selectsUnknownLevel } from '../filter.js';
+import { findNew, idOf, skipGrown } from '../identity.js';
 import { useTail } from '../lines.js';
 import { useEffect, useRef, useState } from '../preact.js';
 
@@ -8,7 +10,7 @@ import { useEffect, useRef, useState } from '../preact.js';
  * @typedef {{ timestamp: string, line: string, labels: Record<string, string>, fields?: Record<string, string>,
  *   node: string, node_name?: string, tenant: string, state?: string, level: string, service: string,
  *   cut_bytes?: number, source?: string, entry?: string, is_context?: boolean, exception?: string,
- *   display_name?: string, scope?: string, pod?: string, file?: string, host?: string,
+ *   display_name?: string, scope?: string, pod?: string, file?: string, host?: string, destination?: string,
  *   rest?: Line[], marker?: { mood: string, isDeploy?: boolean } }} Line with `marker`, it is an event and not stored
  * @typedef {{ nodes: number, stores: number, is_host_alone: boolean, missing: string[], history?: string[],
  *   nodes_without_sources?: number }} Reach
@@ -19,7 +21,7 @@ import { useEffect, useRef, useState } from '../preact.js';
  *   nodes: { id: string, name: string, lines: number }[], searched: Reach }} Counts
  * @typedef {{ filter: string, since: string, until: string, node: string, tenant: string, contains: string }} Wanted
  * @typedef {{ lines: Line[], hasMore: boolean, searched: Reach | null, failure: Error | null, isBusy: boolean,
- *   lastMatch?: string, wasPageEmpty?: boolean, filled?: object[], pending?: Line[] }} Held `lines` are entries,
+ *   lastMatch?: string, wasPageEmpty?: boolean, pending?: Line[] }} Held `lines` are entries,
  *   newest first. `pending` are new ones that wait outside a full list, while the reader has scrolled back
  * @typedef {{ pending: Line[], setScrolled: (isScrolled: boolean) => void }} Live of a list that is or was followed
  */
@@ -30,6 +32,7 @@ const storedLinesMax = 100_000; // in all entries; no further page is loaded the
 const linesPerPage = 1000;
 const linesPerSecond = 300; // more than anybody reads
 const storedAfter = 1500; // milliseconds until a line that the tail has missed can be found
+const gapMargin = 10_000; // milliseconds by which a line's timestamp may precede its arrival
 const searchAgainEvery = 5000; // milliseconds
 
 /** @type {Held} */
@@ -53,22 +56,6 @@ export function wantedOf(query) {
 }
 
 /**
- * By its beginning: a tail cuts a long line sooner than a search does.
- * @param {Line} line
- */
-const keyOf = line => `${line.timestamp} ${line.service} ${line.line.slice(0, 1024)}`;
-
-/**
- * @param {Line} line
- * @returns {string} a short name of it, for an address
- */
-export function idOf(line) {
-  let hash = 0;
-  for (const letter of keyOf(line)) hash = (Math.imul(hash, 31) + letter.charCodeAt(0)) | 0;
-  return `${line.timestamp}-${(hash >>> 0).toString(36)}`;
-}
-
-/**
  * @param {Line[]} lines
  * @param {string} id
  */
@@ -88,17 +75,7 @@ export const compareAge = ({ timestamp: one }, { timestamp: other }) =>
  * @returns {Line[]} newest first, each entry once and as complete as it is known
  */
 export function merge(held, fresh, areNewer, most = linesMax) {
-  const times = new Set(fresh.flatMap(linesOf).map(line => line.timestamp));
-  const known = new Map(held.filter(line => times.has(line.timestamp)).map(line => [keyOf(line), line]));
-  const added = fresh.filter(line => {
-    const same = known.get(keyOf(line));
-    if (!same) known.set(keyOf(line), line);
-    else if (line.rest?.length > same.rest?.length)
-      Object.assign(same, { rest: line.rest, level: line.level, exception: line.exception });
-    return !same;
-  });
-  // A tail that starts in the middle of an entry takes its remainder for an entry.
-  const parts = new Set(fresh.flatMap(line => line.rest ?? []).map(line => known.get(keyOf(line))));
+  const { added, parts } = findNew(held, fresh);
   return (areNewer ? [...added, ...held] : [...held, ...added]).filter(line => !parts.has(line))
     .sort(compareAge).slice(0, most);
 }
@@ -112,15 +89,15 @@ export function merge(held, fresh, areNewer, most = linesMax) {
  */
 function addNewer({ lines, pending = [] }, fresh, isScrolled) {
   if (isScrolled && lines.length >= linesMax) return { pending: merge(pending, fresh, true) };
-  return { lines: merge(lines, [...fresh, ...pending], true, isScrolled ? Infinity : linesMax), pending: [] };
+  const all = pending.length > 0 ? merge(lines, pending, true, Infinity) : lines;
+  return { lines: merge(all, fresh, true, isScrolled ? Infinity : linesMax), pending: [] };
 }
 
 /**
  * Turning Follow on starts a new search. Turning it off keeps the lines, and so the reader's place.
  * @param {string} key of all else that starts a new search
  * @param {boolean} isFollowing
- * @returns {{ isFollowing: boolean, isLive: boolean, isScrolled: boolean, tail?: ReturnType<typeof useTail> }} the
- *   same object until a new search starts
+ * @returns {{ isFollowing: boolean, isLive: boolean, isScrolled: boolean }} the same object until a new search starts
  */
 function useSearch(key, isFollowing) {
   const search = useRef(null);
@@ -151,9 +128,14 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
     const { signal } = stop.current;
     try {
       const page = await readPage({ ...wanted, ...more }, isOldestFirst, signal);
-      if (!signal.aborted) setHeld(before => ({ ...before, searched: page.searched, ...take(before, page) }));
+      if (signal.aborted) return;
+      setHeld(before => ({ ...before, searched: page.searched, failure: null, ...take(before, page) }));
     } catch (failure) {
-      if (!signal.aborted) setHeld(before => ({ ...before, failure, isBusy: false }));
+      if (signal.aborted) return;
+      setHeld(before => ({ ...before, failure: announceRetry(failure), isBusy: false }));
+      if (!isTemporary(failure)) return;
+      await new Promise(resume => setTimeout(resume, retryAfter));
+      if (!signal.aborted) await load(more, take);
     }
   };
   useEffect(() => {
@@ -166,7 +148,7 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
     const catchUp = async () => {
       if (!isTailed && !search.isFollowing) return;
       if (isTailed || !document.hidden)
-        await load({}, (before, page) => ({ ...addNewer(before, page.lines, search.isScrolled), failure: null }));
+        await load({}, (before, page) => addNewer(before, page.lines, search.isScrolled));
       if (!isTailed && !signal.aborted) timer = setTimeout(catchUp, searchAgainEvery);
     };
     let timer = isFollowing && setTimeout(catchUp, storedAfter);
@@ -176,17 +158,16 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
     };
   }, [search]);
   const tail = useTail(wanted.filter || '{}', linesPerSecond, isTailed, fresh => {
-    const mine = fresh.filter(line =>
+    const mine = skipGrown(fresh).filter(line =>
       (!wanted.node || [line.node, line.node_name].includes(wanted.node))
       && (!wanted.tenant || line.tenant === wanted.tenant));
     setHeld(before => ({ ...before, ...addNewer(before, mine.reverse(), search.isScrolled) }));
-  }, { contains: Boolean(wanted.contains), entries: true });
-  if (isFollowing) search.tail = tail; // the list still lacks those lines after Follow is turned off
-  const { lost, refused, gaps } = search.tail ?? tail;
-  useAfterGap(gaps.at(-1), gap => load({}, (before, page) => ({
-    ...addNewer(before, page.lines, search.isScrolled), failure: null,
-    filled: gaps.filter(known => (known === gap ? covers(page, gap) : before.filled?.includes(known))),
-  })));
+  }, { contains: Boolean(wanted.contains), entries: listsEntries(wanted.filter), list: search });
+  const { lost, refused, gaps } = tail;
+  useAfterGap(gaps.at(-1), last => load({}, (before, page) => {
+    tail.closeGaps(gap => gap.to <= last.to && covers(page, gap));
+    return addNewer(before, page.lines, search.isScrolled);
+  }));
   const loadMore = async () => {
     if (held.isBusy || held.failure || !held.hasMore || !held.lastMatch || isFull(held.lines)) return;
     setHeld(before => ({ ...before, isBusy: true }));
@@ -200,7 +181,6 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
   useEffect(() => {
     if (held.wasPageEmpty) loadMore(); // the list has not changed, so it does not ask
   }, [held.lastMatch]);
-  const unfilled = gaps.filter(gap => !held.filled?.includes(gap));
   /** @param {boolean} isScrolled */
   const setScrolled = isScrolled => {
     search.isScrolled = isScrolled;
@@ -208,8 +188,15 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
     setHeld(before => (before.pending?.length ? { ...before, ...addNewer(before, [], false) } : before));
   };
   const live = search.isLive ? { pending: held.pending ?? [], setScrolled } : null;
-  return { ...held, failure: held.failure ?? tail.failure, loadMore, lost, refused, gaps: unfilled, live };
+  return { ...held, failure: held.failure ?? tail.failure, loadMore, lost, refused, gaps, live };
 }
+
+/**
+ * Most lines without a level continue an entry that has one. The histogram counts them, so a search for them lists
+ * single lines.
+ * @param {string} filter
+ */
+export const listsEntries = filter => !selectsUnknownLevel(filter);
 
 /**
  * @param {Record<string, string | number>} parameters
@@ -220,11 +207,13 @@ export function useLines(wanted, { isFollowing, isOldestFirst, turn }) {
 async function readPage(parameters, isOldestFirst, signal) {
   const direction = isOldestFirst ? 'forward' : '';
   /** @type {Lines} */
-  const answer = await get(
-    `/api/v1/logs?${parametersOf({ limit: linesPerPage, entries: 'true', direction, ...parameters })}`, { signal });
+  const answer = await get(`/api/v1/logs?${parametersOf({
+    limit: linesPerPage, entries: listsEntries(`${parameters.filter}`) ? 'true' : '', direction, ...parameters,
+  })}`, { signal });
   const entries = createJoiner()(answer.lines);
+  const lastMatch = answer.last_match ?? answer.lines.at(-1)?.timestamp;
   return {
-    lines: isOldestFirst ? entries.reverse() : entries, hasMore: answer.has_more, lastMatch: answer.last_match,
+    lines: isOldestFirst ? entries.reverse() : entries, hasMore: answer.has_more, lastMatch,
     searched: answer.searched, failure: null, isBusy: false,
   };
 }
@@ -237,7 +226,7 @@ const useAfterGap = (gap, search) => useEffect(() => {
 
 /** @type {(page: Held, gap: import('../lines.js').Gap) => boolean} */
 const covers = ({ searched, hasMore, lastMatch }, gap) => searched.stores === searched.nodes
-  && searched.missing.length === 0 && (!hasMore || Number(lastMatch) / 1e6 < gap.from);
+  && searched.missing.length === 0 && (!hasMore || Number(lastMatch) / 1e6 < gap.from - gapMargin);
 
 /** @param {Line[]} entries */
 export const isFull = entries => entries.length >= linesMax

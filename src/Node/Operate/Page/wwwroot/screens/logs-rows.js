@@ -1,7 +1,8 @@
 // The rows of the list: only those near the viewport are drawn.
+import { idOf } from '../identity.js';
 import { useLayoutEffect, useRef, useState } from '../preact.js';
 import { hasSelection } from '../selection.js';
-import { idOf, indexOf } from './logs-model.js';
+import { indexOf } from './logs-model.js';
 
 /** @typedef {import('./logs-model.js').Line} Line */
 
@@ -9,7 +10,7 @@ const heightMin = 22; // pixels, as in page.css; also the estimate for a row tha
 const rowsBeside = 15; // drawn above and below the visible ones
 
 /** @type {(rows: Line[], row: Line) => number} a row that was loaded again is another object */
-const findRow = (rows, row) => (rows.includes(row) ? rows.indexOf(row) : indexOf(rows, idOf(row)));
+export const findRow = (rows, row) => (rows.includes(row) ? rows.indexOf(row) : indexOf(rows, idOf(row)));
 
 /**
  * Virtual scrolling for rows of any height. The top visible row is the anchor: it stays in place when rows above it

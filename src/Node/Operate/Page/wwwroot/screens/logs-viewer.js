@@ -1,6 +1,7 @@
 // The found lines with their controls and the opened line, for the Logs screen and the page of a service.
 import { marksOf } from '../filter.js';
 import { count, many, withLocalTimes } from '../format.js';
+import { idOf } from '../identity.js';
 import { Gaps } from '../lines.js';
 import { Empty, Failure } from '../parts.js';
 import { html, useMemo } from '../preact.js';
@@ -9,7 +10,7 @@ import { readColumns } from './logs-columns.js';
 import { Downloads } from './logs-download.js';
 import { OpenLine, placeOf } from './logs-line.js';
 import { LineList } from './logs-list.js';
-import { idOf, indexOf, isFull } from './logs-model.js';
+import { indexOf, isFull } from './logs-model.js';
 
 /**
  * @typedef {import('./logs-model.js').Line} Line
@@ -82,7 +83,7 @@ export function Viewer({
           columns=${columns} wraps=${wraps} showsNode=${searched?.nodes > 1} isOldestFirst=${isOldestFirst}
           isOneService=${Boolean(service)} live=${found.live} />`}
       ${opened && html`
-        <${OpenLine} query=${query} listed=${listed[indexOf(listed, opened)]} marks=${marks} go=${go}
+        <${OpenLine} query=${query} listed=${listed[indexOf(listed, opened)]} lines=${lines} marks=${marks} go=${go}
           columns=${columns} isOldestFirst=${isOldestFirst} close=${() => closeLine(go)} />`}
       <div class="summary">
         <p aria-live=${isFollowing ? 'off' : 'polite'} aria-busy=${found.isBusy || undefined}>
@@ -97,7 +98,8 @@ export function Viewer({
             onChange=${() => go({ order: isOldestFirst ? '' : 'oldest', follow: '' })} /> Oldest first</label>
           <label><input type="checkbox" checked=${wraps} onChange=${() => go({ nowrap: wraps ? 'on' : '' })} />
             Wrap</label>
-          <${Downloads} wanted=${wanted} service=${service}
+          <${Downloads} wanted=${wanted} service=${service} columns=${columns.names}
+            hasGaps=${found.lost > 0 || found.gaps.length > 0 || found.refused.length > 0 || isFull(lines)}
             followed=${found.live && !searched?.stores && !found.hasMore ? lines : null} />`}
         ${children}
       </div>

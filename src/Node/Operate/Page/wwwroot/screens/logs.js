@@ -90,7 +90,8 @@ export function Logs({ query }) {
         <${Viewer} query=${query} go=${go} wanted=${wanted} found=${found} rows=${marked} advice=${advice}
           isFollowing=${isFollowing} isOldestFirst=${isOldestFirst}
           empty=${html`<${NoLines} searched=${searched} wanted=${wanted} />`}>
-          ${filter && !found.failure && !filter.includes('error_kind=') && html`<${AlertRule} wanted=${wanted} />`}<//>
+          ${filter && !found.failure && !filter.includes('error_kind=') && html`
+            <${AlertRule} wanted=${wanted} found=${lines} />`}<//>
         ${counts?.lines > 0 ? html`<${LabelGroups} counts=${counts} wanted=${wanted} loaded=${matches} go=${go} />`
           : !counts && !failure && html`<div class="facets"></div>`}
       </div>

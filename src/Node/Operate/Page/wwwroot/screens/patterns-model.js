@@ -1,6 +1,5 @@
 // What the Patterns tab asks the node.
-import { get } from '../api.js';
-import { useEffect, useState } from '../preact.js';
+import { useAnswer } from '../api.js';
 
 /**
  * @typedef {{ id: string, template: string, expression: string, lines: number, bytes: number, share: number,
@@ -15,23 +14,15 @@ import { useEffect, useState } from '../preact.js';
  */
 
 const servicesMax = 5; // a pattern names no more, so a list of this length may be incomplete
+const day = 86_400; // seconds
 
 /**
- * Asks once. Grouping reads every line, so it is not repeated on a timer or when the tab is shown again.
+ * Asks until the node answers. Grouping reads every line, so it is then not repeated for a day.
  * @template T
  * @param {string} path
  * @returns {{ data?: T, failure?: Error }}
  */
-export function useOnce(path) {
-  const [state, setState] = useState({});
-  useEffect(() => {
-    const stop = new AbortController();
-    get(path, { signal: stop.signal }).then(
-      data => setState({ path, data }), failure => stop.signal.aborted || setState({ path, failure }));
-    return () => stop.abort();
-  }, [path]);
-  return state.path === path ? state : {};
-}
+export const useOnce = path => useAnswer(path, day);
 
 /**
  * @param {Pattern} pattern

@@ -1,8 +1,9 @@
 // Puts the crashes, restarts, warnings and deploys of a service between its lines.
 import { eventOf } from '../container-events.js';
 import { many } from '../format.js';
+import { idOf } from '../identity.js';
 import { useMemo, useRef } from '../preact.js';
-import { idOf, isFull, merge } from './logs-model.js';
+import { isFull, merge } from './logs-model.js';
 
 /**
  * @typedef {import('./logs-model.js').Line} Line

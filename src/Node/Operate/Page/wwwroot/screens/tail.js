@@ -3,18 +3,19 @@ import { countCutBytes, textOfEntry } from '../entries.js';
 import { FieldTable } from '../field-table.js';
 import { examples } from '../filter.js';
 import { count, many, moment, nanoseconds } from '../format.js';
+import { destinationsOf } from '../identity.js';
 import { Gaps, Message, moodOfLevel, prepend, useTail } from '../lines.js';
 import { marked } from '../message.js';
 import { Origin, useAmbiguity } from '../origins.js';
 import { Failure, Labels, Title, href } from '../parts.js';
-import { html, useRef, useState } from '../preact.js';
+import { html, useLayoutEffect, useMemo, useRef, useState } from '../preact.js';
 import { usePrefixes } from '../scopes.js';
 import { copyRows, hasSelection } from '../selection.js';
 
 const linesMax = 400;
 const linesPerSecond = 300; // more than anybody reads
 
-let lastId = 0;
+const empty = { lines: [], removed: 0 };
 
 /** X-ray shows it on the next line from the same place. */
 const whyOf = ({ destination, labels: { filename } }) =>
@@ -39,7 +40,7 @@ function Line({ line, origin, cluster, ...filtering }) {
           ${cutBytes > 0 && html`<p class="why">${count(cutBytes)} more bytes are not shown.</p>`}
           <p class="why">
             Read by ${line.node_name ?? line.node}, goes to
-            ${' '}${[...line.destinations].join(' and ')}${line.tenant && `, tenant ${line.tenant}`}.
+            ${' '}${destinationsOf(line).join(' and ')}${line.tenant && `, tenant ${line.tenant}`}.
             ${line.node === cluster?.node && html` <a href=${whyOf(line)}>Why these labels?</a>`}
           </p>
         </div>`}
@@ -47,38 +48,46 @@ function Line({ line, origin, cluster, ...filtering }) {
 }
 
 export function Tail({ query, cluster }) {
-  const wanted = query.get('selector') ?? '';
-  const [selector, setSelector] = useState(wanted);
-  const [draft, setDraft] = useState(wanted);
+  const selector = query.get('selector') ?? '';
+  const [draft, setDraft] = useState(selector);
+  const [turn, setTurn] = useState(0);
   const [isFrozen, setFrozen] = useState(false);
-  const [lines, setLines] = useState([]);
-  const [held, setHeld] = useState(null); // shown instead, while the reader has scrolled back or selected text
+  const [{ lines, removed }, setListed] = useState(empty);
+  // Shown instead, while the reader has frozen the list, scrolled back or selected text. The tail goes on.
+  const [held, setHeld] = useState(null);
   const list = useRef();
-  const { lost, refused, note, failure, gaps } = useTail(selector, linesPerSecond, !isFrozen, fresh => {
-    const isReading = hasSelection(list.current) || list.current?.getBoundingClientRect().top < 0;
+  const search = useMemo(() => ({}), [selector, turn]);
+  useLayoutEffect(() => {
+    setListed(empty);
+    setHeld(null);
+    setFrozen(false);
+    setDraft(selector);
+  }, [search]);
+  const { lost, refused, note, failure, gaps } = useTail(selector, linesPerSecond, true, fresh => {
+    const isReading = isFrozen || hasSelection(list.current) || list.current?.getBoundingClientRect().top < 0;
     setHeld(isReading ? held ?? lines : null);
-    for (const line of fresh) line.id ??= ++lastId;
-    setLines(before => prepend(before, fresh.slice(-linesMax), linesMax));
-  }, { entries: true });
+    setListed(before => prepend(before, fresh, linesMax));
+  }, { entries: true, list: search });
   const shown = held ?? lines;
   const prefixOf = usePrefixes(shown);
   const isAmbiguous = useAmbiguity(shown);
   const showsNode = shown.some(line => line.node !== shown[0].node);
   const describeOrigin = line => (
     { prefix: prefixOf(line), showsSource: Boolean(line.pod) || isAmbiguous(line), showsNode });
-  const heldIds = new Set(shown.map(line => line.id));
-  const unseen = lines.filter(line => !heldIds.has(line.id)).length;
+  const shownRows = new Set(shown);
+  const unseen = lines.filter(line => !shownRows.has(line)).length;
+  const resume = () => {
+    setFrozen(false);
+    setHeld(null);
+  };
   const jump = () => {
     getSelection().removeAllRanges();
-    setHeld(null);
+    resume();
     scrollTo(0, 0);
   };
   const setFilter = filter => {
-    setLines([]);
-    setHeld(null);
-    setFrozen(false);
-    setDraft(filter);
-    setSelector(filter);
+    if (filter === selector) setTurn(turn + 1);
+    else location.hash = `${href('tail')}?${new URLSearchParams({ selector: filter })}`;
   };
   const apply = event => {
     event.preventDefault();
@@ -90,7 +99,7 @@ export function Tail({ query, cluster }) {
       <input class="text grow" value=${draft} aria-label="Which lines" spellcheck="false" placeholder=${examples}
         onInput=${event => setDraft(event.target.value)} />
       <button>Filter</button>
-      <button type="button" aria-pressed=${isFrozen} onClick=${() => setFrozen(!isFrozen)}>
+      <button type="button" aria-pressed=${isFrozen} onClick=${isFrozen ? resume : () => setFrozen(true)}>
         ${isFrozen ? 'Resume' : 'Freeze'}</button>
     </form>
     <p class="why">Words, a phrase, labels or LogQL. Earlier lines are in${' '}
@@ -99,14 +108,17 @@ export function Tail({ query, cluster }) {
     <${Gaps} gaps=${gaps} />
     ${refused.map(reason => html`<${Failure} key=${reason} failure=${{ message: reason }} />`)}
     ${note && html`<p class="why">${note}</p>`}
-    ${lost > 0 && html`<p class="why">${many(lost, 'line')} arrived too fast to be shown.
+    ${lost > 0 && html`<p class="why lost">${many(lost, 'line')} arrived too fast to be shown.
       ${' '}Delivery is not affected.</p>`}
-    ${lines.length === 0 && !failure && html`
+    ${removed > 0 && !held && html`
+      <p class="why removed">The list keeps the newest ${linesMax} entries, and no longer has${' '}
+        ${many(removed, 'older entry', 'older entries')}.</p>`}
+    ${shown.length === 0 && !failure && html`
       <p class="waiting">${isFrozen ? 'Frozen.' : 'Waiting for the next line …'}</p>`}
     ${unseen > 0 && html`
       <div class="newest"><button type="button" class="primary" onClick=${jump}>
         ↑ ${unseen >= linesMax && 'At least '}${many(unseen, 'new line')}</button></div>`}
     <div class="tail" ref=${list} onCopy=${copyRows}>${shown.map(line => html`
-      <${Line} key=${line.id} line=${line} cluster=${cluster} filter=${selector} setFilter=${setFilter}
+      <${Line} key=${line} line=${line} lines=${shown} cluster=${cluster} filter=${selector} setFilter=${setFilter}
         origin=${describeOrigin(line)} />`)}</div>`;
 }

@@ -33,7 +33,8 @@ export function Tenants() {
   const [search, setSearch] = useState('');
   if (!data) return html`<${Waiting} failure=${failure} />`;
   const keyOf = row => `${row.tenant} ${row.destination} ${row.endpoint}`;
-  const found = data.tenants.filter(row => `${keyOf(row)} ${row.state}`.toLowerCase().includes(search.toLowerCase()))
+  const textOf = row => [keyOf(row), endpointOf(row), row.state, states[row.state]?.[0], row.last_error].join(' ');
+  const found = data.tenants.filter(row => textOf(row).toLowerCase().includes(search.toLowerCase()))
     .sort((a, b) => Number(!a.last_error) - Number(!b.last_error));
   return html`
     <${Title} note="One row per tenant and endpoint, summed over all nodes. Errors come first.">Tenants<//>

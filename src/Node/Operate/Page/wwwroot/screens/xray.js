@@ -2,11 +2,14 @@
 import { showControls } from '../ansi.js';
 import { post, useAnswer } from '../api.js';
 import { BuiltInHint } from '../built-in.js';
+import { parseLogfmt } from '../fields.js';
 import { examples, termOf } from '../filter.js';
 import { exactly, nanoseconds } from '../format.js';
+import { isFleet } from '../navigation.js';
 import { Act, Empty, Failure, Labels, State, Title, Waiting, href } from '../parts.js';
 import { html, useState } from '../preact.js';
 import { endsOf, pipelineOf } from './flow-model.js';
+import { inferEdges, isEnd, outputsOf } from './flow-signals.js';
 
 const yaml = value => JSON.stringify(value); // a JSON text is YAML
 
@@ -47,7 +50,8 @@ function save(text) {
 const fresh = (now, before) =>
   Object.fromEntries(Object.entries(now).filter(([name, value]) => before[name] !== value));
 
-function Change({ before, now }) {
+/** @param unchanged what to show if the entry is the same as before */
+function Change({ before, now, unchanged }) {
   const gone = Object.keys(before.labels).filter(name => !(name in now.labels));
   const parts = [
     ['Extracted', fresh(now.extracted, before.extracted)], ['Labels', fresh(now.labels, before.labels)],
@@ -55,7 +59,7 @@ function Change({ before, now }) {
   ].filter(([, pairs]) => Object.keys(pairs).length > 0);
   const hasTime = now.timestamp !== before.timestamp;
   const hasLine = now.line !== before.line;
-  if (parts.length + gone.length === 0 && !hasTime && !hasLine) return html`<p class="waiting">Changes nothing.</p>`;
+  if (parts.length + gone.length === 0 && !hasTime && !hasLine) return unchanged;
   return html`
     <dl class="changes">
       ${parts.map(([name, pairs]) => html`<dt key=${name}>${name}</dt><dd><${Labels} labels=${pairs} /></dd>`)}
@@ -66,17 +70,42 @@ function Change({ before, now }) {
     </dl>`;
 }
 
-function Step({ step, before }) {
+/**
+ * Whether the stage may drop lines by their rate or by chance, which a single line cannot show.
+ * @param {string | null} stages the text of all stages; null if they come from a module
+ */
+const dependsOnTraffic = ({ stage }, stages) => (stage === 'stage.match'
+  ? stages === null || /stage\.(limit|sampling)\b/.test(stages) : ['stage.limit', 'stage.sampling'].includes(stage));
+
+function Step({ step, before, stages }) {
+  const isUncertain = dependsOnTraffic(step, stages);
+  const unchanged = !isUncertain && html`<p class="waiting">Changes nothing.</p>`;
   const micro = step.nanoseconds / 1000;
   return html`
     <li>
       <h2>${step.stage}<small>${micro < 10 ? micro.toFixed(1) : Math.round(micro)} µs</small></h2>
       ${step.entries.length === 0 ? html`
         <p><${State} mood="paused">Drops the line${step.reason && `: ${step.reason}`}<//></p>`
-        : step.entries.map((now, index) => html`<${Change} key=${index} before=${before} now=${now} />`)}
+        : step.entries.map((now, index) => html`
+          <${Change} key=${index} before=${before} now=${now} unchanged=${unchanged} />`)}
+      ${isUncertain && html`
+        <p class="why">X-ray cannot tell whether a rate limit or sampling drops such lines here. The
+          ${' '}<a href=${href('flow')}>Overview</a> counts the dropped lines.</p>`}
       ${step.entries.length > 0 && step.reason && html`
         <p><${State} mood="late">Stage failed: ${step.reason.replaceAll('_', ' ')}<//></p>`}
     </li>`;
+}
+
+/** The components between this pipeline and its destinations. X-ray does not run them. */
+function Later({ component, components }) {
+  const outputs = outputsOf({ components, edges: inferEdges(components) });
+  const follow = id => outputs.get(id).filter(({ to }) => !isEnd(components.find(one => one.id === to)))
+    .flatMap(({ to }) => [to, ...follow(to)]);
+  return [...new Set(follow(component))].map(id => html`
+    <li key=${id}>
+      <h2><a href=${href('components', id)}>${id}</a></h2>
+      <p class="why">The line goes on to this component. X-ray cannot tell whether it is changed or dropped there.</p>
+    </li>`);
 }
 
 function Result({ component, components, result }) {
@@ -94,7 +123,9 @@ function Result({ component, components, result }) {
     <section aria-labelledby="steps">
       <h2 id="steps">Stage by stage</h2>
       <ol class="steps">${steps.map((step, index) => html`
-        <${Step} key=${index} step=${step} before=${befores[index]} />`)}</ol>
+        <${Step} key=${index} step=${step} before=${befores[index]} stages=${result.stages} />`)}
+        ${steps.at(-1)?.entries.length !== 0 && html`<${Later} component=${component} components=${components} />`}
+      </ol>
       <p class="tools"><${Act} run=${() => save(testOf(component, components, result))}>Save as a test<//></p>
     </section>`;
 }
@@ -116,8 +147,38 @@ function Draft({ text, run }) {
     </section>`;
 }
 
+/** @param run takes the entry */
+function TypedLine({ run }) {
+  const [line, setLine] = useState('');
+  const [pairs, setPairs] = useState('');
+  const trace = () => {
+    const labels = parseLogfmt(pairs.trim().replace(/^\{|\}$/g, '').replace(/",\s*(?=\w+=)/g, '" '));
+    if (!line) throw new Error('Enter a line first.');
+    if (!labels) throw new Error('Enter the labels as name=value, with spaces between them.');
+    return run({ line, labels, timestamp: `${Date.now()}000000` });
+  };
+  return html`
+    <details class="typed-line">
+      <summary>Or enter a line</summary>
+      <textarea class="text" rows="2" value=${line} aria-label="Line to trace" spellcheck="false"
+        onInput=${event => setLine(event.target.value)}></textarea>
+      <p class="tools">
+        <input class="text grow" value=${pairs} aria-label="Labels of the line" placeholder="job=app env=prod"
+          spellcheck="false" onInput=${event => setPairs(event.target.value)} />
+        <${Act} run=${trace}>Trace this line<//></p>
+    </details>`;
+}
+
+const NoPipeline = ({ cluster }) => (
+  cluster && isFleet(cluster) && cluster.members.find(({ id }) => id === cluster.node)?.roles.includes('writer') ? html`
+    <${Empty} title="The pipelines run on the hosts">
+      Open X-ray in the web UI of the host that reads the line.
+      ${' '}<a href=${href('cluster')}>Cluster</a> lists the hosts.<//>` : html`
+    <${Empty} title="This node has no pipeline">A <code>loki.process</code> block in the configuration makes one.<//>
+    <${BuiltInHint} />`);
+
 /** The address may say which line it is about (`destination`, `filename`) and which stages (`stages=disk`). */
-export function XRay({ path: [wanted], query }) {
+export function XRay({ path: [wanted], query, cluster }) {
   const { data: components, failure } = useAnswer('/api/v1/components', 30);
   const [destination, filename] = [query.get('destination'), query.get('filename')];
   const [chosen, setChosen] = useState(wanted);
@@ -130,8 +191,8 @@ export function XRay({ path: [wanted], query }) {
   const asked = destination && pipelineOf({ destination, filename }, components);
   const component = chosen ?? asked ?? pipelines[0]?.id;
   const ask = async request => (await post('/api/v1/xray', { component, ...request })).json();
-  const take = async () => {
-    const answer = await ask({ selector, on_disk: isOnDisk });
+  const take = async entry => {
+    const answer = await ask({ entry, selector, on_disk: isOnDisk });
     setResult(answer);
     setText(answer.stages);
   };
@@ -143,9 +204,7 @@ export function XRay({ path: [wanted], query }) {
     <${Title} note="Captures a line that enters a pipeline on this node, and shows how each stage changes it.">
       X-ray<//>
     <${Failure} failure=${failure} />
-    ${pipelines.length === 0 ? html`
-      <${Empty} title="This node has no pipeline">A <code>loki.process</code> block in the configuration makes one.<//>
-      <${BuiltInHint} />`
+    ${pipelines.length === 0 ? html`<${NoPipeline} cluster=${cluster} />`
       : destination && !asked && !chosen ? html`<${Direct} filename=${filename ?? 'It'} />` : html`
         <div class="tools">
           <select aria-label="Pipeline" value=${component} onChange=${event => {
@@ -162,6 +221,7 @@ export function XRay({ path: [wanted], query }) {
             spellcheck="false" onInput=${event => setSelector(event.target.value)} />
           <${Act} kind="primary" run=${take} busy="Waiting for a line …">Capture the next line<//>
         </div>
+        <${TypedLine} run=${take} />
         ${result && html`<${Result} component=${component} components=${components} result=${result} />`}
         ${result && text !== null && html`<${Draft} key=${text} text=${text} run=${retry} />`}`}`;
 }
