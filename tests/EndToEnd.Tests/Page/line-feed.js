@@ -16,22 +16,26 @@ function random(bound) {
 const send = text => tail?.enqueue(new TextEncoder().encode(text));
 
 /** @type {(text: string, replica: number, age?: number) => object} timestamps have whole seconds */
-const createLine = (text, replica, age = 0) => ({
-  timestamp: `${Math.floor(Date.now() / 1000) - age}000000000`, line: text, node: `node-${replica % 2}`, tenant: '',
-  labels: { service: 'api', replica: `${replica >> 1}` }, service: 'api', level: 'info', entry: `${written.length}`,
-});
+function createLine(text, replica, age = 0) {
+  const timestamp = `${Math.floor(Date.now() / 1000) - age}000000000`;
+  return {
+    timestamp, line: text, node: `node-${replica % 2}`, tenant: '', service: 'api', level: 'info',
+    labels: { service: 'api', replica: `${replica >> 1}` },
+    entry: `${timestamp} ${replica} ${text.length} ${text.slice(-9)}`,
+  };
+}
 
 /** @type {(lines: object[], destinations: string[]) => void} */
 function write(lines, destinations) {
   written.push(...lines);
   if (!tail) unsentAt.push(...lines.map(() => Date.now()));
-  for (const destination of destinations) {
-    for (const line of lines.slice(0, sentPerBurstMax)) {
-      const cut = { line: line.line.slice(0, 2000), cut_bytes: Math.max(0, line.line.length - 2000) };
-      send(`event: line\ndata: ${JSON.stringify({ ...line, ...cut, destination })}\n\n`);
-    }
-  }
-  if (lines.length > sentPerBurstMax) send(`event: lost\ndata: {"lines":${lines.length - sentPerBurstMax}}\n\n`);
+  const events = destinations.flatMap(destination => lines.slice(0, sentPerBurstMax).map(line => {
+    const cut = { line: line.line.slice(0, 2000), cut_bytes: Math.max(0, line.line.length - 2000) };
+    return `event: line\ndata: ${JSON.stringify({ ...line, ...cut, destination })}\n\n`;
+  }));
+  const lost = lines.length - sentPerBurstMax;
+  if (lost > 0) events.push(`event: lost\ndata: {"lines":${lost}}\n\n`);
+  send(events.join(''));
 }
 
 /** @type {(length: number, create: (index: number) => object) => object[]} */
