@@ -150,6 +150,7 @@ function Draft({ text, run }) {
 /** @param run takes the entry */
 function TypedLine({ run }) {
   const [line, setLine] = useState('');
+  const [isOpen, setOpen] = useState(false);
   const [pairs, setPairs] = useState('');
   const trace = () => {
     const labels = parseLogfmt(pairs.trim().replace(/^\{|\}$/g, '').replace(/",\s*(?=\w+=)/g, '" '));
@@ -158,14 +159,15 @@ function TypedLine({ run }) {
     return run({ line, labels, timestamp: `${Date.now()}000000` });
   };
   return html`
-    <details class="typed-line">
+    <details class="typed-line" onToggle=${event => setOpen(event.target.open)}>
       <summary>Or enter a line</summary>
-      <textarea class="text" rows="2" value=${line} aria-label="Line to trace" spellcheck="false"
-        onInput=${event => setLine(event.target.value)}></textarea>
-      <p class="tools">
-        <input class="text grow" value=${pairs} aria-label="Labels of the line" placeholder="job=app env=prod"
-          spellcheck="false" onInput=${event => setPairs(event.target.value)} />
-        <${Act} run=${trace}>Trace this line<//></p>
+      ${isOpen && html`
+        <textarea class="text" rows="2" value=${line} aria-label="Line to trace" spellcheck=${false}
+          onInput=${event => setLine(event.target.value)}></textarea>
+        <p class="tools">
+          <input class="text grow" value=${pairs} aria-label="Labels of the line" placeholder="job=app env=prod"
+            spellcheck=${false} onInput=${event => setPairs(event.target.value)} />
+          <${Act} run=${trace}>Trace this line<//></p>`}
     </details>`;
 }
 
