@@ -1,4 +1,3 @@
-
 namespace Weir.Routing.Delivery.Lanes;
 
 /// <summary>Orders the pushes of one endpoint and tenant while they are rate limited: shared lanes first, then the side
