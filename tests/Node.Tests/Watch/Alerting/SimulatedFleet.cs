@@ -135,6 +135,7 @@ internal sealed class SimulatedFleet : IHostInventory
     /// <summary>This writer starts again, and loads its file.</summary>
     public void Restart(int downSeconds, Action<AlertSnapshot> changeFile)
     {
+        Save(isLast: true);
         Time.Advance(TimeSpan.FromSeconds(downSeconds));
         var snapshot = AlertSnapshot.Parser.ParseFrom(_saved);
         changeFile(snapshot);
