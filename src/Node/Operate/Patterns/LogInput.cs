@@ -50,7 +50,7 @@ internal sealed class LogInput : IDisposable
         var read = Read(bytes, 0);
         var head = bytes[..Math.Min(read, FileSignatures.HeadBytes)];
         if (FileSignatures.DescribeUnsupported(head) is { } reason) throw new IOException(reason);
-        var format = TextFormat.Find("utf-32")!.For(head) is { MarkBytes: > 0 } marked ? marked : TextFormat.Utf8;
+        var format = TextFormat.FindMarked(head);
         var decoder = format.Encoding?.GetDecoder();
         var characters = decoder is null ? [] : new char[ChunkBytes];
         var text = decoder is null ? bytes : new byte[Encoding.UTF8.GetMaxByteCount(ChunkBytes)];

@@ -2,7 +2,7 @@ using Weir.Routing.Configuration.Diagnostics;
 
 namespace Weir.Node.OperatingSystem.Linux;
 
-/// <summary>Reads a whole configuration file, and detects its encoding.</summary>
+/// <summary>Reads a whole configuration file.</summary>
 internal static class TextFile
 {
     /// <summary>The size limit of a file, in bytes. It is twice the parser's limit, because a character takes two bytes

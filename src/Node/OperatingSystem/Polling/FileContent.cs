@@ -13,7 +13,7 @@ internal static class FileContent
 
     /// <exception cref="ComponentException">The file cannot be read, or is too large.</exception>
     public static async ValueTask<string> ReadAsync(string path, CancellationToken cancel) =>
-        TextDecoding.Decode(await ReadBytesAsync(path, cancel), out _);
+        TextDecoding.Decode(await ReadBytesAsync(path, cancel));
 
     /// <inheritdoc cref="ReadAsync(string, CancellationToken)"/>
     public static async ValueTask<SourceFile> ReadFileAsync(string path, CancellationToken cancel) =>

@@ -18,7 +18,8 @@ public sealed class SourceFile
     private readonly int[] _lineStarts;
 
     /// <param name="name">Shown in errors, usually the path as the operator gave it.</param>
-    /// <param name="text">The content. A leading byte order mark is removed.</param>
+    /// <param name="text">The content. A leading byte order mark is removed, because Alloy's syntax and YAML allow
+    /// one, and a text from a server or a string has not passed <see cref="Decode"/>.</param>
     public SourceFile(string name, string text)
     {
         Name = name;

@@ -19,7 +19,6 @@ public sealed class SavedTextTests : IDisposable
     [InlineData("utf-8", "\ufeff")]
     [InlineData("utf-16le", "\ufeff")]
     [InlineData("utf-16be", "\ufeff")]
-    [InlineData("utf-16le", "")]
     [InlineData("utf-32", "\ufeff")]
     public void Unicode_is_read_in_each_of_its_forms(string encoding, string mark)
     {
@@ -29,6 +28,19 @@ public sealed class SavedTextTests : IDisposable
 
         Assert.Equal($"a = \"{City}\"\n", file.Text);
         Assert.Empty(Parser.Parse(file).Diagnostics);
+    }
+
+    [Theory]
+    [InlineData("61003d0031000a00", "save it as UTF-8")] // UTF-16 without a byte order mark
+    [InlineData("fffe61003d00220000d822000a00", "not UTF-8")] // half of a surrogate pair
+    [InlineData("efbbbf613d22fc220a", "not UTF-8")]
+    public void Bytes_that_are_invalid_in_the_encoding_are_an_error(string bytes, string expected)
+    {
+        File.WriteAllBytes(_path, Convert.FromHexString(bytes));
+
+        var found = Parser.Parse(Assert.Single(ModuleFiles.Read(_path))).Diagnostics;
+
+        Assert.Contains(found, item => item.Severity == DiagnosticSeverity.Error && $"{item}".Contains(expected));
     }
 
     [Theory]

@@ -27,6 +27,7 @@ internal static class JoinToken
     /// text.</exception>
     public static TokenContent Read(string text)
     {
+        // A variable from a Kubernetes Secret keeps the byte order mark of the file that the Secret was made from.
         text = text.Trim().TrimStart('\uFEFF');
         if (text.StartsWith(Authority.OperatorPrefix, StringComparison.Ordinal))
             throw new EnrolmentException("this is an operator token; `weir cluster token` prints one to join with");

@@ -36,7 +36,8 @@ public sealed class StdinSourceTests
     [Theory]
     [InlineData("utf-8", true)]
     [InlineData("utf-16le", true)]
-    [InlineData("utf-16le", false)]
+    [InlineData("utf-8", false)]
+    [InlineData("utf-32", true)]
     [InlineData("utf-16be", true)]
     public async Task Lines_come_as_UTF_8_without_a_byte_order_mark(string name, bool isMarked)
     {

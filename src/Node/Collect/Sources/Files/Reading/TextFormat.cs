@@ -49,6 +49,10 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         }
     }
 
+    /// <summary>Returns the format that the byte order mark names, including UTF-32; UTF-8 if there is none.</summary>
+    public static TextFormat FindMarked(ReadOnlySpan<byte> head) =>
+        Find("utf-32")!.For(head) is { MarkBytes: > 0 } marked ? marked : Utf8;
+
     /// <summary>Returns the format of a file that starts with these bytes. A byte order mark overrides the configured
     /// encoding.</summary>
     public TextFormat For(ReadOnlySpan<byte> head)
