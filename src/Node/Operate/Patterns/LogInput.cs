@@ -49,8 +49,13 @@ internal sealed class LogInput : IDisposable
         var bytes = new byte[ChunkBytes];
         var read = Read(bytes, 0);
         var head = bytes[..Math.Min(read, FileSignatures.HeadBytes)];
-        if (FileSignatures.DescribeUnsupported(head) is { } reason) throw new IOException(reason);
         var format = TextFormat.FindMarked(head);
+        if (format.MarkBytes == 0 && FileSignatures.IsBinary(head))
+        {
+            throw new IOException(
+                "it is not text; unpack or convert it, and pipe the result to `weir patterns --file -`");
+        }
+
         var decoder = format.Encoding?.GetDecoder();
         var characters = decoder is null ? [] : new char[ChunkBytes];
         var text = decoder is null ? bytes : new byte[Encoding.UTF8.GetMaxByteCount(ChunkBytes)];

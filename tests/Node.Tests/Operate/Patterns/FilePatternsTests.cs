@@ -136,13 +136,16 @@ public sealed class FilePatternsTests : CommandTrial
         "425a6839314159265359374f5c2f000001d18000104000052c0a00200021a0c9908326239bd2115209e2ee48a70a1206e9eb85e0")]
     [InlineData(0, "BZh9 is text", "425a683920697320746578740a")]
     [InlineData(0, "is text", "785e20697320746578740a")]
+    [InlineData(0, "is text", "000000697320746578740a0000")] // after a truncation
+    [InlineData(0, "is text", "6973207465787420fc0a")] // Latin-1
+    [InlineData(0, "is text", "697320746578742001610a")]
     [InlineData(2, "corrupt or incomplete", "1f8b08000000000002034bc92cce56c82c56482bcd")]
-    [InlineData(2, "xzcat", "fd377a585a000004")]
-    [InlineData(2, "zstdcat", "28b52ffd0458")]
-    [InlineData(2, "lz4cat", "04224d186440")]
-    [InlineData(2, "unzip", "504b03041400")]
-    [InlineData(2, "UTF-16LE", "6100620063000a00")]
-    [InlineData(2, "UTF-16BE", "006100620063000a")]
+    [InlineData(2, "not text", "fd377a585a000004")]
+    [InlineData(2, "not text", "28b52ffd0458")]
+    [InlineData(2, "not text", "04224d186440")]
+    [InlineData(2, "not text", "504b03041400")]
+    [InlineData(2, "not text", "6100620063000a00")]
+    [InlineData(2, "not text", "006100620063000a")]
     public async Task The_first_bytes_decide_whether_a_file_is_read_or_rejected(int exitCode, string text, string bytes)
     {
         var path = Write("app.log", "");
