@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 using Weir.Routing.Configuration.Diagnostics;
 using YamlDotNet.Core;
@@ -17,23 +16,16 @@ internal static partial class YamlCharacters
 {
     private const string Invisible = @"[\p{Cc}\p{Cf}\p{Z}-[ \t\r\n]]";
 
-    /// <summary>The maximum number of lines near a syntax error that are tested as its cause. Each test parses the text
-    /// again.</summary>
-    private const int RepairsMax = 8;
-
-    /// <summary>Finds the tab or invisible character that causes a syntax error, or else the first one in a key or
+    /// <summary>Finds a tab or invisible character in the lines of a syntax error, or else the first one in a key or
     /// value.</summary>
     /// <returns>Null if there is none.</returns>
     public static StrayCharacter? Find(string text)
     {
         if (!TabOrInvisible().IsMatch(text)) return null;
         var (inScalar, error) = Scan(text);
-        if (error is not { } range) return inScalar < 0 ? null : Create(text, inScalar, breaksSyntax: false);
-        // The parser reads a line that is indented with no-break spaces as a key, and may fail much later.
-        var offset = FindCause(text, range.Start, range.End);
-        if (offset < 0 && inScalar >= 0 && IsRepairedBy(text, inScalar, range.End)) offset = inScalar;
-        return offset >= 0 ? Create(text, offset, breaksSyntax: true)
-            : inScalar < 0 ? null : Create(text, inScalar, breaksSyntax: false);
+        var inError = error is { } range ? FindInLines(text, range.Start, range.End) : -1;
+        if (inError >= 0) return Create(text, inError, breaksSyntax: true);
+        return inScalar < 0 ? null : Create(text, inScalar, breaksSyntax: false);
     }
 
     /// <returns>The line and the fix for a stray character, or for bytes that were not UTF-8; null if the text has
@@ -101,40 +93,14 @@ internal static partial class YamlCharacters
         return match.Success ? start + match.Index : -1;
     }
 
-    /// <returns>The first tab or invisible character of the line that causes the error; -1 if there is none.</returns>
-    private static int FindCause(string text, int start, int end)
+    /// <returns>The offset of the first stray character in the lines that overlap the range; -1 if there is
+    /// none.</returns>
+    private static int FindInLines(string text, int start, int end)
     {
-        var (last, indenting) = (GetLineEnd(text, Math.Min(GetLineEnd(text, end) + 1, text.Length)), -1);
         var from = GetLineStart(text, start);
-        for (var repairs = 0; repairs < RepairsMax; repairs++)
-        {
-            var match = TabOrInvisible().Match(text, from);
-            if (!match.Success || match.Index >= last) break;
-            if (IsRepairedBy(text, match.Index, end)) return match.Index;
-            // Remember the first tab or invisible character that is used as indentation, and return it if no repair
-            // removes the error. Replacing it with one space may not fix the line, because the intended width is
-            // unknown.
-            if (indenting < 0 && IsIndentation(text, match.Index)) indenting = match.Index;
-            from = GetLineEnd(text, match.Index);
-        }
-
-        return indenting;
-    }
-
-    /// <summary>Whether the syntax error disappears or moves to a later line when the tabs and invisible characters in
-    /// the rest of this line are replaced.</summary>
-    private static bool IsRepairedBy(string text, int offset, int errorEnd)
-    {
-        var lineEnd = GetLineEnd(text, offset);
-        var repaired = new StringBuilder(text, 0, offset, text.Length);
-        foreach (var character in text.AsSpan(offset, lineEnd - offset))
-        {
-            if (char.IsWhiteSpace(character) && character != '\r') repaired.Append(' ');
-            else if (!TabOrInvisible().IsMatch([character])) repaired.Append(character);
-        }
-
-        var result = repaired.Append(text.AsSpan(lineEnd)).ToString();
-        return Scan(result).Error is not { } error || GetLine(result, error.End) > GetLine(text, errorEnd);
+        var to = GetLineEnd(text, Math.Max(start, end));
+        var match = InSyntax().Match(text, from, to - from);
+        return match.Success ? match.Index + match.Length - 1 : -1;
     }
 
     private static bool IsIndentation(string text, int offset) =>
@@ -168,6 +134,11 @@ internal static partial class YamlCharacters
 
     [GeneratedRegex($@"\t|{Invisible}")]
     private static partial Regex TabOrInvisible();
+
+    /// <summary>Matches a line up to a tab in its indentation, or up to an invisible character outside of quotes and
+    /// comments.</summary>
+    [GeneratedRegex($@"^ *\t|^(?:[^""'#\n]|""[^""\n]*""|'[^'\n]*')*?{Invisible}", RegexOptions.Multiline)]
+    private static partial Regex InSyntax();
 
     /// <summary>Matches an invisible character as indentation, after the dash of an item or the colon of a key, or
     /// before a comment.</summary>
