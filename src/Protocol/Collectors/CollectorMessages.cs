@@ -1,5 +1,5 @@
-using System.Text;
-using Weir.Protocol.Protobuf;
+using System.Diagnostics.CodeAnalysis;
+using Google.Protobuf;
 
 namespace Weir.Protocol.Collectors;
 
@@ -40,162 +40,77 @@ public sealed record CollectorAnswer(string Content, string Hash, bool IsUnchang
 public sealed record CollectorRegistration(
     string Id, string Name, IReadOnlyDictionary<string, string> Attributes);
 
-/// <summary>The messages of <c>collector.v1.CollectorService</c>, by which Alloy gets its remote
-/// configuration.</summary>
-/// <remarks>Unknown fields are skipped, as usual in Protocol Buffers. Weir adds one field that other servers skip:
-/// <see cref="CollectorRequest.Trouble"/>.</remarks>
+/// <summary>Converts to and from the messages of <c>collector.proto</c>, by which Alloy gets its remote configuration.
+/// Each <c>TryRead</c> returns false if the message is malformed.</summary>
 /// <seealso href="docs/formats/remote-configuration.md"/>
 public static class CollectorMessages
 {
     /// <summary>The part of the path between the server's URL and the name of the call.</summary>
     public const string Service = "/collector.v1.CollectorService/";
 
-    private const int Id = 1;
-    private const int OldAttributes = 2;
-    private const int Hash = 3;
-    private const int Name = 3; // the field number in a registration; in other requests, 3 is the hash
-    private const int Attributes = 4;
-    private const int Status = 5;
-    private const int Trouble = 1000;
-
     public static byte[] Write(CollectorRequest request)
     {
-        var message = new FieldBuffer();
-        Text(message, Id, request.Id);
-        Text(message, Hash, request.Hash);
-        Pairs(message, request.Attributes);
+        var message = new GetConfigRequest { Id = request.Id, Hash = request.Hash, Trouble = request.Trouble };
+        message.LocalAttributes.Add(request.Attributes.ToDictionary());
         if (request.Outcome != ConfigurationOutcome.Unset)
-        {
-            var status = new FieldBuffer();
-            status.Number(1, (ulong)request.Outcome);
-            Text(status, 2, request.Error);
-            message.Bytes(Status, status.Written);
-        }
-
-        Text(message, Trouble, request.Trouble);
-        return message.Written.ToArray();
+            message.RemoteConfigStatus = new() { Status = (uint)request.Outcome, ErrorMessage = request.Error };
+        return message.ToByteArray();
     }
 
-    public static byte[] Write(CollectorAnswer answer)
-    {
-        var message = new FieldBuffer();
-        Text(message, 1, answer.Content);
-        Text(message, 2, answer.Hash);
-        if (answer.IsUnchanged) message.Number(3, 1);
-        return message.Written.ToArray();
-    }
+    public static byte[] Write(CollectorAnswer answer) =>
+        new GetConfigResponse { Content = answer.Content, Hash = answer.Hash, NotModified = answer.IsUnchanged }
+            .ToByteArray();
 
     public static byte[] Write(CollectorRegistration registration)
     {
-        var message = new FieldBuffer();
-        Text(message, Id, registration.Id);
-        Text(message, Name, registration.Name);
-        Pairs(message, registration.Attributes);
-        return message.Written.ToArray();
+        var message = new RegisterCollectorRequest { Id = registration.Id, Name = registration.Name };
+        message.LocalAttributes.Add(registration.Attributes.ToDictionary());
+        return message.ToByteArray();
     }
 
-    /// <returns>False if the message is malformed.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> message, out CollectorRequest request)
+    public static bool TryRead(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out CollectorRequest? request)
     {
-        var attributes = new Dictionary<string, string>(StringComparer.Ordinal);
-        request = new CollectorRequest("", "", attributes);
-        var reader = new FieldReader(message);
-        while (reader.TryRead())
+        request = null;
+        if (Parse(GetConfigRequest.Parser, bytes) is not { } message) return false;
+        message.Attributes.MergeFrom(message.LocalAttributes);
+        var status = message.RemoteConfigStatus ?? new();
+        request = new CollectorRequest(message.Id, message.Hash, message.Attributes.ToDictionary())
         {
-            switch (reader.Field)
-            {
-                case Id: request = request with { Id = Text(reader) }; break;
-                case Hash: request = request with { Hash = Text(reader) }; break;
-                case OldAttributes or Attributes when !TryAddPair(reader.Bytes, attributes): return false;
-                case Status when !TryReadStatus(reader.Bytes, ref request): return false;
-                case Trouble: request = request with { Trouble = Text(reader) }; break;
-            }
+            Outcome = (ConfigurationOutcome)Math.Min(status.Status, byte.MaxValue),
+            Error = status.ErrorMessage,
+            Trouble = message.Trouble,
+        };
+        return true;
+    }
+
+    public static bool TryRead(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out CollectorAnswer? answer)
+    {
+        answer = null;
+        if (Parse(GetConfigResponse.Parser, bytes) is not { } message) return false;
+        answer = new CollectorAnswer(message.Content, message.Hash, message.NotModified);
+        return true;
+    }
+
+    /// <summary>Reads a request to register or to unregister.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out CollectorRegistration? registration)
+    {
+        registration = null;
+        if (Parse(RegisterCollectorRequest.Parser, bytes) is not { } message) return false;
+        message.Attributes.MergeFrom(message.LocalAttributes);
+        registration = new CollectorRegistration(message.Id, message.Name, message.Attributes.ToDictionary());
+        return true;
+    }
+
+    private static T? Parse<T>(MessageParser<T> parser, ReadOnlySpan<byte> bytes)
+        where T : class, IMessage<T>
+    {
+        try
+        {
+            return parser.ParseFrom(bytes);
         }
-
-        return reader.AtEnd;
-    }
-
-    /// <returns>False if the message is malformed.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> message, out CollectorAnswer answer)
-    {
-        answer = new CollectorAnswer("", "", false);
-        var reader = new FieldReader(message);
-        while (reader.TryRead())
+        catch (InvalidProtocolBufferException)
         {
-            answer = reader.Field switch
-            {
-                1 => answer with { Content = Text(reader) },
-                2 => answer with { Hash = Text(reader) },
-                3 => answer with { IsUnchanged = reader.Number != 0 },
-                _ => answer,
-            };
-        }
-
-        return reader.AtEnd;
-    }
-
-    /// <summary>Reads a request to register or to unregister. The latter has only the id.</summary>
-    /// <returns>False if the message is malformed.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> message, out CollectorRegistration registration)
-    {
-        var attributes = new Dictionary<string, string>(StringComparer.Ordinal);
-        registration = new CollectorRegistration("", "", attributes);
-        var reader = new FieldReader(message);
-        while (reader.TryRead())
-        {
-            switch (reader.Field)
-            {
-                case Id: registration = registration with { Id = Text(reader) }; break;
-                case Name: registration = registration with { Name = Text(reader) }; break;
-                case OldAttributes or Attributes when !TryAddPair(reader.Bytes, attributes): return false;
-            }
-        }
-
-        return reader.AtEnd;
-    }
-
-    private static bool TryReadStatus(ReadOnlySpan<byte> message, ref CollectorRequest request)
-    {
-        var reader = new FieldReader(message);
-        while (reader.TryRead())
-        {
-            if (reader.Field == 1)
-                request = request with { Outcome = (ConfigurationOutcome)Math.Min(reader.Number, byte.MaxValue) };
-            else if (reader.Field == 2) request = request with { Error = Text(reader) };
-        }
-
-        return reader.AtEnd;
-    }
-
-    private static bool TryAddPair(ReadOnlySpan<byte> message, Dictionary<string, string> pairs)
-    {
-        var (key, value) = ("", "");
-        var reader = new FieldReader(message);
-        while (reader.TryRead())
-        {
-            if (reader.Field == 1) key = Text(reader);
-            else if (reader.Field == 2) value = Text(reader);
-        }
-
-        pairs[key] = value;
-        return reader.AtEnd;
-    }
-
-    private static string Text(FieldReader reader) => Encoding.UTF8.GetString(reader.Bytes);
-
-    private static void Text(FieldBuffer message, int field, string text)
-    {
-        if (text.Length > 0) message.Bytes(field, Encoding.UTF8.GetBytes(text));
-    }
-
-    private static void Pairs(FieldBuffer message, IReadOnlyDictionary<string, string> pairs)
-    {
-        foreach (var (key, value) in pairs)
-        {
-            var pair = new FieldBuffer();
-            Text(pair, 1, key);
-            Text(pair, 2, value);
-            message.Bytes(Attributes, pair.Written);
+            return null;
         }
     }
 }

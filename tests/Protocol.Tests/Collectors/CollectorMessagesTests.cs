@@ -18,7 +18,7 @@ public sealed class CollectorMessagesTests
         var bytes = CollectorMessages.Write(request);
 
         Assert.Equal("0A01611A0168220B0A04726F6C6512037765622A06080312026E6F", Convert.ToHexString(bytes));
-        Assert.True(CollectorMessages.TryRead(bytes, out CollectorRequest read));
+        Assert.True(CollectorMessages.TryRead(bytes, out CollectorRequest? read));
         Assert.Equivalent(request, read, strict: true);
     }
 
@@ -28,7 +28,7 @@ public sealed class CollectorMessagesTests
         var bytes = CollectorMessages.Write(new CollectorAnswer("x", "h", true));
 
         Assert.Equal("0A01781201681801", Convert.ToHexString(bytes));
-        Assert.True(CollectorMessages.TryRead(bytes, out CollectorAnswer read));
+        Assert.True(CollectorMessages.TryRead(bytes, out CollectorAnswer? read));
         Assert.Equal(new CollectorAnswer("x", "h", true), read);
     }
 
@@ -38,8 +38,8 @@ public sealed class CollectorMessagesTests
         var troubled = CollectorMessages.Write(new CollectorRequest("a", "", Attributes) { Trouble = "disk" });
         var old = Convert.FromHexString("0A0161120B0A04726F6C651203776562");
 
-        Assert.True(CollectorMessages.TryRead(troubled, out CollectorRequest request));
-        Assert.True(CollectorMessages.TryRead(old, out CollectorRegistration registration));
+        Assert.True(CollectorMessages.TryRead(troubled, out CollectorRequest? request));
+        Assert.True(CollectorMessages.TryRead(old, out CollectorRegistration? registration));
 
         Assert.Equal("disk", request.Trouble);
         Assert.Equivalent(new CollectorRegistration("a", "", Attributes), registration, strict: true);
@@ -50,7 +50,7 @@ public sealed class CollectorMessagesTests
     {
         var whole = CollectorMessages.Write(new CollectorRequest("node", "hash", Attributes));
 
-        Assert.False(CollectorMessages.TryRead(whole.AsSpan(..^1), out CollectorRequest _));
-        Assert.False(CollectorMessages.TryRead(whole.AsSpan(..^1), out CollectorRegistration _));
+        Assert.False(CollectorMessages.TryRead(whole.AsSpan(..^1), out CollectorRequest? _));
+        Assert.False(CollectorMessages.TryRead(whole.AsSpan(..^1), out CollectorRegistration? _));
     }
 }

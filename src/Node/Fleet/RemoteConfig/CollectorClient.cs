@@ -44,7 +44,7 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
         RemotecfgOptions options, CollectorRequest request, CancellationToken cancel)
     {
         var bytes = await CallAsync(options, "GetConfig", CollectorMessages.Write(request), cancel);
-        return CollectorMessages.TryRead(bytes, out CollectorAnswer answer) ? answer
+        return CollectorMessages.TryRead(bytes, out CollectorAnswer? answer) ? answer
             : throw new CollectorException(
                 RolloutFaults.ServerFails, Shown(options), "responded with an unexpected protocol");
     }

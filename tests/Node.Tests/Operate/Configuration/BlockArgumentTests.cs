@@ -170,7 +170,7 @@ public sealed class BlockArgumentTests : IAsyncLifetime
         await _graph.Log.SeenAsync("cannot be trusted");
         await _graph.UntilAsync("the wait for the next poll", () => _time.WasAsked(17_000));
 
-        Assert.True(CollectorMessages.TryRead(server.Seen.First().Body, out CollectorRegistration asking));
+        Assert.True(CollectorMessages.TryRead(server.Seen.First().Body, out CollectorRegistration? asking));
         Assert.Equal(("n1", "first", "north"), (asking.Id, asking.Name, asking.Attributes["zone"]));
         Assert.Equal("Bearer t", server.Seen.First().Headers.Authorization.ToString());
     }

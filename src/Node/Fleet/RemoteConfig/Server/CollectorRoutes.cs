@@ -59,12 +59,12 @@ internal sealed class CollectorRoutes(FleetService fleet) : IAdminRoutes
     }
 
     private byte[]? Configure(byte[] message) =>
-        CollectorMessages.TryRead(message, out CollectorRequest request) && request.Id.Length > 0
+        CollectorMessages.TryRead(message, out CollectorRequest? request) && request.Id.Length > 0
             ? CollectorMessages.Write(fleet.Answer(request)) : null;
 
     private byte[]? Register(byte[] message)
     {
-        if (!CollectorMessages.TryRead(message, out CollectorRegistration registration) || registration.Id.Length == 0)
+        if (!CollectorMessages.TryRead(message, out CollectorRegistration? registration) || registration.Id.Length == 0)
             return null;
         fleet.Register(registration);
         return [];
@@ -72,7 +72,7 @@ internal sealed class CollectorRoutes(FleetService fleet) : IAdminRoutes
 
     private byte[]? Leave(byte[] message)
     {
-        if (!CollectorMessages.TryRead(message, out CollectorRegistration registration)) return null;
+        if (!CollectorMessages.TryRead(message, out CollectorRegistration? registration)) return null;
         fleet.Forget(registration.Id);
         return [];
     }

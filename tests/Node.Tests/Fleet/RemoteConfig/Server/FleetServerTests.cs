@@ -199,7 +199,7 @@ public sealed class FleetServerTests : IAsyncLifetime
             $"collector.v1.CollectorService/GetConfig?base64=1&connect=v1&encoding=proto&message={message}");
         using var unknown = await client.GetAsync("collector.v1.CollectorService/GetConfig?encoding=json&message=x");
 
-        Assert.True(CollectorMessages.TryRead(bytes, out CollectorAnswer answer));
+        Assert.True(CollectorMessages.TryRead(bytes, out CollectorAnswer? answer));
         Assert.Equal(First, answer.Content);
         Assert.Equal(HttpStatusCode.UnsupportedMediaType, unknown.StatusCode);
     }
