@@ -142,7 +142,7 @@ public sealed class FilePatternsTests : CommandTrial
     [InlineData(2, "corrupt or incomplete", "1f8b08000000000002034bc92cce56c82c56482bcd")]
     [InlineData(2, "not text", "fd377a585a000004")]
     [InlineData(2, "not text", "28b52ffd0458")]
-    [InlineData(2, "not text", "04224d186440")]
+    [InlineData(2, "not text", "04224d186440a70300008061620a")]
     [InlineData(2, "not text", "504b03041400")]
     [InlineData(2, "not text", "6100620063000a00")]
     [InlineData(2, "not text", "006100620063000a")]
