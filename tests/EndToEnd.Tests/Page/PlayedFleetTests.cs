@@ -77,6 +77,7 @@ public sealed class PlayedFleetTests : PlayedNode
             {"started_at":"2026-01-01T00:00:00Z","verdict":"survives","summary":["The fleet survives."],"notes":[],
              "groups":[{"is_writer":true,"count":1,"names":["w2"],"paths":[]}]}
             """;
+        Answers["hosts"] = """{"hosts":[{"id":"drained","status":"stopped","backlog_bytes":0}],"total":1}""";
         await OpenAsync("cluster");
         await Expect(Page.Locator(".tolerance")).ToHaveTextAsync("The fleet survives.");
 

@@ -79,7 +79,7 @@ internal sealed class PatternReport(PatternTable table, PatternBasis basis, doub
         {
             warnings.Add("This stage matches only the first line of multi-line entries. It leaves "
                 + $"{Amount.Of(effect.Orphans, "line")} behind, which can then appear as part of another entry. "
-                + "To drop whole entries, add `stage.detect { }` before it, and measure the pattern again.");
+                + "To drop whole entries, first join their lines with stage.detect, and then use their new pattern.");
         }
 
         if (_patterns.Count == 0)

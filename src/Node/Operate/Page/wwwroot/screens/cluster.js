@@ -36,9 +36,10 @@ const hasLeft = member => member.condition === 'left';
  * @param host its record in the inventory, which has the backlog that it left behind
  */
 function describeBacklog(member, host) {
-  if (hasLeft(member) && !isRecalled(member)) return host?.backlog_bytes > 0 ? bytes(host.backlog_bytes) : '–';
+  if (hasLeft(member) && host) return host.backlog_bytes > 0 ? bytes(host.backlog_bytes) : '–';
   if (isRecalled(member) && member.spool.bytes > 0) return bytes(member.spool.bytes);
-  return member.spool.fragments > 0 ? many(member.spool.fragments, 'fragment') : '–';
+  if (!member.spool.fragments) return '–';
+  return html`${many(member.spool.fragments, 'fragment')}${hasLeft(member) && html`<small>before it stopped</small>`}`;
 }
 
 /** Nodes on a page. The node sorts them: those in trouble first and retired ones last. */
@@ -191,7 +192,7 @@ export function Cluster({ path: [wanted] }) {
     ${found.length === 0 && html`<${Empty} title="No matching node">It may have stopped or left the cluster.<//>`}
     <${Pager} page=${cluster.page} size=${pageSize} setOffset=${setOffset} />
     <${Table} label="Nodes" columns=${columns} rows=${found} keyOf=${member => member.id}
-      below=${member => (hostOf(member) && remedyOf(hostOf(member))) || Reasons({ member })} />
+      below=${member => (hostOf(member) && remedyOf(hostOf(member))) || (!hasLeft(member) && Reasons({ member }))} />
     ${writers && !wanted && html`<${Paths} writers=${writers.members} />`}
     ${writers && html`<${Inventory} ...${inventory} wanted=${wanted} isListed=${isListed} />`}
     ${writers && !areWritersListed && html`<${Writers} writers=${writers} />`}

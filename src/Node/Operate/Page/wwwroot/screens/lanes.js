@@ -114,14 +114,14 @@ export function Lanes({ path: [wanted] }) {
   const blocking = lanes.filter(lane => lane.blocked_sources?.length > 0);
   const nodeOf = lane => members.get(lane.node)?.name ?? lane.node;
   const textOf = lane => [
-    lane.endpoint, endpointOf(lane), lane.tenant && `tenant ${lane.tenant}`, lane.destination, nodeOf(lane), lane.state,
-    stateOf(lane, blocking)[1], lane.last_error,
+    lane.endpoint, endpointOf(lane), tenantOf(lane) && `tenant ${tenantOf(lane)}`, lane.destination, nodeOf(lane),
+    lane.state, stateOf(lane, blocking)[1], lane.last_error,
   ].join(' ').toLowerCase();
   const found = lanes.filter(lane => (wanted ? lane.id === wanted : textOf(lane).includes(search.toLowerCase())));
   const columns = [
     ['Destination', lane => html`
       <b>${endpointOf(lane)}</b>
-      <small>${lane.tenant && `tenant ${lane.tenant} · `}${lane.destination}${
+      <small>${tenantOf(lane) && `tenant ${tenantOf(lane)} · `}${lane.destination}${
         isOfBroker(lane) && ', on to its writers'}</small>`, 'wide'],
     members.size > 1 && ['Node', nodeOf],
     ['State', lane => {

@@ -110,9 +110,9 @@ export function Tail({ query, cluster }) {
     ${note && html`<p class="why">${note}</p>`}
     ${lost > 0 && html`<p class="why lost">${many(lost, 'line')} arrived too fast to be shown.
       ${' '}Delivery is not affected.</p>`}
-    ${removed > 0 && !held && html`
-      <p class="why removed">The list keeps the newest ${linesMax} entries, and no longer has${' '}
-        ${many(removed, 'older entry', 'older entries')}.</p>`}
+    ${removed > 0 && html`
+      <p class="why removed">The list keeps the newest ${linesMax} entries, and leaves out${' '}
+        ${many(removed, 'older one')}.</p>`}
     ${shown.length === 0 && !failure && html`
       <p class="waiting">${isFrozen ? 'Frozen.' : 'Waiting for the next line …'}</p>`}
     ${unseen > 0 && html`
