@@ -4,6 +4,8 @@ using Weir.Node.Application.Hosting;
 using Weir.Node.Application.Wiring;
 using Weir.Node.Fleet.RabbitMq;
 using Weir.Protocol.Batches;
+using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Configuration.Redaction;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.RabbitMq;
 using Weir.Support;
@@ -25,6 +27,9 @@ public sealed partial class FolderTests
     private static readonly List<TypeReference> References =
         [.. Modules.SelectMany(module => TypeReferences.Read(module.Location))];
 
+    /// <summary>The only exception: a public diagnostic hides secrets by itself, which takes the parsers.</summary>
+    private static readonly TypeReference Redaction = new(typeof(RedactedSource).FullName!, typeof(Redactor).FullName!);
+
     [Fact]
     public void A_namespace_is_the_path_of_its_folder()
     {
@@ -40,7 +45,13 @@ public sealed partial class FolderTests
     }
 
     [Fact]
-    public void Folders_use_each_other_in_one_direction() => Assert.Empty(FindCycles(References));
+    public void Folders_use_each_other_in_one_direction()
+    {
+        var cycles = FindCycles(References.FindAll(reference => reference != Redaction));
+
+        Assert.Contains(Redaction, References);
+        Assert.Empty(cycles);
+    }
 
     [Fact]
     public void Only_the_wiring_refers_to_the_folders_of_RabbitMQ()

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Weir.Routing.Configuration.Redaction;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Configuration.Diagnostics;
@@ -11,13 +12,9 @@ internal sealed partial class RedactedSource(SourceFile source)
     /// repeats.</summary>
     private const int QuotedMax = 4096;
 
-    private readonly bool[] _hidden = FindHidden(source);
-
-    /// <summary>Returns for each character of a file whether it is secret. Finding secrets takes the parsers, which
-    /// report diagnostics, so the redactor sets this when the assembly is loaded. The default hides
-    /// everything.</summary>
-    public static Func<SourceFile, bool[]> FindHidden { private get; set; } =
-        file => [.. Enumerable.Repeat(true, file.Text.Length)];
+    // Whether each character is secret. Calling Redactor forms the only cycle between folders (see FolderTests):
+    // diagnostics redact themselves, and the redactor needs the parsers, which report diagnostics.
+    private readonly bool[] _hidden = Redactor.FindHidden(source);
 
     public bool HidesAny(SourcePlace place) => _hidden.AsSpan(place.Offset, place.Length).Contains(true);
 

@@ -1,6 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Promtail;
 
@@ -16,11 +14,6 @@ internal static class Redactor
     // Lazy, so that a node that never shows its configuration never builds the schemas.
     private static Lazy<DisplaySchema> _alloy = new(() => DisplaySchema.ForAlloy(typeof(Redactor).Assembly));
     private static Lazy<DisplaySchema> _yaml = new(YamlSchema.Create);
-
-    /// <summary>Makes every diagnostic hide the secrets of its file.</summary>
-    [ModuleInitializer]
-    [SuppressMessage("Usage", "CA2255", Justification = "The assembly is part of one program, and no library.")]
-    internal static void Register() => RedactedSource.FindHidden = FindHidden;
 
     /// <summary>Adds the blocks of the program's assembly, and the records that it reads from YAML.</summary>
     public static void Extend(Assembly program, Type probeModule, Type tenant)
