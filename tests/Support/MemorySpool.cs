@@ -1,4 +1,6 @@
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Backlogs;
+using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 
@@ -13,6 +15,9 @@ public sealed class MemorySpool : ISpool
     private readonly Dictionary<SourceKey, SourcePosition> _positions = [];
     private readonly List<StoredDeadLetter> _letters = [];
     private readonly Dictionary<LaneKey, long> _begunTo = [];
+    private readonly Dictionary<(long Id, string Endpoint), EntrySlice> _slices = [];
+    private readonly Dictionary<(long Id, string Endpoint), EntrySlice> _delivered = [];
+    private readonly SnappyEncoders _encoders = new();
     private readonly MemoryLedger _ledger = new();
     private long _lastId;
     private long _lastLetter;
@@ -100,7 +105,62 @@ public sealed class MemorySpool : ISpool
     }
 
     public ValueTask<IReadOnlyList<Fragment>> ReadAsync(
-        LaneKey lane, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel)
+        LaneKey lane, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel) =>
+        Read(lane, afterId, fragmentsMax, bytesMax, isWhole: false);
+
+    ValueTask<IReadOnlyList<Fragment>> ISpool.ReadWholeAsync(
+        LaneKey lane, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel) =>
+        Read(lane, afterId, fragmentsMax, bytesMax, isWhole: true);
+
+    ValueTask ISpool.DivideAsync(
+        LaneKey lane, IReadOnlyList<FragmentDivision> divisions, string restTo, CancellationToken cancel)
+    {
+        lock (_gate)
+        {
+            foreach (var (id, shares) in divisions)
+            {
+                if (!_fragments.TryGetValue(id, out var stored)) continue;
+                var own = Release(stored.Fragment, lane.Endpoint);
+                var rest = own;
+                foreach (var (target, entries) in shares)
+                {
+                    rest = rest.Except(entries);
+                    Give(stored.Fragment, lane, target.Endpoint, own.Intersect(entries));
+                }
+
+                Give(stored.Fragment, lane, restTo, rest);
+                if (stored.Owed.Count == 0) _fragments.Remove(id);
+            }
+        }
+
+        return ValueTask.CompletedTask;
+    }
+
+    private EntrySlice Release(Fragment fragment, string endpoint)
+    {
+        if (!_fragments[fragment.Id].Owed.Remove(endpoint)) return EntrySlice.None;
+        _ledger.Copy(GetPart(fragment, endpoint), -1);
+        return _slices.Remove((fragment.Id, endpoint), out var slice) ? slice : fragment.Whole;
+    }
+
+    private void Give(Fragment fragment, LaneKey from, string endpoint, EntrySlice entries)
+    {
+        entries = entries.Except(_delivered.GetValueOrDefault((fragment.Id, endpoint), EntrySlice.None));
+        if (entries.IsEmpty) return;
+        entries = Release(fragment, endpoint).Union(entries);
+        _fragments[fragment.Id].Owed.Add(endpoint);
+        if (!entries.IsWhole) _slices[(fragment.Id, endpoint)] = entries;
+        _ledger.Copy(GetPart(fragment, endpoint), 1);
+        var to = from with { Endpoint = endpoint };
+        _begunTo[to] = Math.Max(_begunTo.GetValueOrDefault(to), _begunTo.GetValueOrDefault(from));
+    }
+
+    private Fragment GetPart(Fragment fragment, string endpoint) =>
+        _slices.TryGetValue((fragment.Id, endpoint), out var slice)
+            ? FragmentSlices.Cut(fragment, slice, _encoders) : fragment;
+
+    private ValueTask<IReadOnlyList<Fragment>> Read(
+        LaneKey lane, long afterId, int fragmentsMax, long bytesMax, bool isWhole)
     {
         Reading();
         var read = new List<Fragment>();
@@ -112,7 +172,7 @@ public sealed class MemorySpool : ISpool
                 if (id <= afterId || !IsOf(lane, fragment.Key) || !owed.Contains(lane.Endpoint)) continue;
                 bytes += fragment.Body.Length;
                 if (read.Count == fragmentsMax || (read.Count > 0 && bytes > bytesMax)) break;
-                read.Add(Copy(fragment)); // its reader releases it
+                read.Add(Copy(isWhole ? fragment : GetPart(fragment, lane.Endpoint))); // its reader releases it
             }
         }
 
@@ -167,7 +227,7 @@ public sealed class MemorySpool : ISpool
         lock (_gate)
         {
             return ValueTask.FromResult(new LedgerRows(since, [.. _ledger.Read(
-                _fragments.Values.SelectMany(one => one.Owed.Select(_ => one.Fragment)),
+                _fragments.Values.SelectMany(one => one.Owed.Select(endpoint => GetPart(one.Fragment, endpoint))),
                 _letters.Select(stored => stored.Letter)).Where(row => row.Hour.AddHours(1) > since)]));
         }
     }
@@ -250,10 +310,18 @@ public sealed class MemorySpool : ISpool
             foreach (var done in transaction.Acknowledged)
             {
                 if (!_fragments.TryGetValue(done.FragmentId, out var stored)) continue;
-                if (stored.Owed.Remove(done.Endpoint)) _ledger.Settle(stored.Fragment, done);
+                if (stored.Owed.Remove(done.Endpoint)) Settle(stored.Fragment, done);
                 if (stored.Owed.Count == 0) _fragments.Remove(done.FragmentId);
             }
         }
+    }
+
+    private void Settle(Fragment fragment, Acknowledgement done)
+    {
+        _ledger.Settle(GetPart(fragment, done.Endpoint), done);
+        var copy = (fragment.Id, done.Endpoint);
+        _delivered[copy] = _delivered.GetValueOrDefault(copy, EntrySlice.None)
+            .Union(_slices.GetValueOrDefault(copy, fragment.Whole));
     }
 
     private void Confirm(ConfirmedLetter confirmed)
@@ -275,6 +343,14 @@ public sealed class MemorySpool : ISpool
         _ledger.Enter(fragment);
         Journal.Add(Copy(fragment));
         _fragments[_lastId] = (Journal[^1], [.. fragment.Endpoints], Time.GetUtcNow());
+        foreach (var (endpoint, slice) in fragment.Slices?.ToList() ?? [])
+        {
+            _slices[(_lastId, endpoint)] = slice;
+            if (!fragment.Endpoints.Contains(endpoint) || fragment.Source.Length == 0) continue;
+            _ledger.Copy(fragment, -1);
+            _ledger.Copy(GetPart(fragment, endpoint), 1);
+        }
+
         if (!fragment.IsSurplus) return;
 
         _fragments.Remove(fragment.Id);

@@ -57,7 +57,10 @@ public sealed class NodeDelivery : IAsyncDisposable
         _context = new DeliveryContext(new Committer(spool.PositionsAtOpen), events, time) { Cluster = cluster };
         _lanes = new LaneSet(spool, _context.Committer, _context, cluster, random);
         _backpressure = new BacklogGate(spool, _context.Committer, _lanes);
-        _backlogs = new BacklogController(spool, _context.Committer, _lanes, _backpressure, events, time);
+        _backlogs = new BacklogController(spool, _context.Committer, _lanes, _backpressure, events, time)
+        {
+            Checks = cluster is null ? null : new RouteChecks(_context.Committer, _lanes, cluster),
+        };
         _layouts = new ShardLayouts(_context.Committer, _lanes);
         _unconfirmed = new UnconfirmedLetters(spool, _context.Committer, _lanes, _context);
         WatchDeadLetters(_unconfirmed.Note);
@@ -242,6 +245,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         _backlogs.RerouteAsync(() => _context.Committer.RunBetweenCommitsAsync(() =>
         {
             change();
+            foreach (var destination in ListDestinations()) destination.FollowFleet();
             return _lanes.StopMisroutedAsync();
         }, cancel), cancel);
 
@@ -254,7 +258,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         _backlogs.MoveTenantAsync(move with
         {
             Allowed = ReadAllowedTenants(),
-            KeepsEndpoints = Find(move.Lane.Destination) is { Views.Count: > 1 } or { Settings.Router: not null },
+            KeepsEndpoints = Find(move.Lane.Destination) ?.KeepsEndpoints == true,
         }, timeMax, _stop.Token);
 
     /// <summary>Discards the backlog of an endpoint that is not configured. If it is cancelled, the rest of the backlog

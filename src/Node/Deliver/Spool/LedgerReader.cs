@@ -17,9 +17,10 @@ internal sealed class LedgerReader(string path) : IDisposable
         SELECT hour, source, destination, tenant, outcome, bytes, 0
         FROM ledger JOIN accounts ON id = account WHERE hour >= ?1 AND outcome = '{LedgerOutcome.Unverified}'
         UNION ALL
-        SELECT hour, source, destination, tenant, '{LedgerOutcome.Waiting}', sum(entries), sum(line_bytes)
-        FROM owed JOIN fragments ON fragments.id = fragment JOIN routes ON routes.id = route
-            JOIN accounts ON accounts.id = account
+        SELECT hour, source, destination, tenant, '{LedgerOutcome.Waiting}',
+            sum(coalesce(slices.entries, fragments.entries)), sum(coalesce(slices.line_bytes, fragments.line_bytes))
+        FROM owed JOIN fragments ON fragments.id = owed.fragment JOIN routes ON routes.id = fragments.route
+            JOIN accounts ON accounts.id = account JOIN lanes ON lanes.id = owed.lane {SliceTable.Join}
         WHERE hour >= ?1 GROUP BY account, destination, tenant
         UNION ALL
         SELECT hour, source, destination, tenant, '{LedgerOutcome.DeadLetter}', sum(entries), sum(line_bytes)

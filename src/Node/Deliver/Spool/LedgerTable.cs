@@ -124,9 +124,9 @@ internal sealed class LedgerTable
         _streams.Add(fragment);
         if (fragment.Source.Length == 0) return; // a resent dead letter already has an account
         (fragment.Account, fragment.Hour) = (AccountOf(fragment.Source), _hour);
-        var further = fragment.Endpoints.Count - 1L;
+        var further = CopyCount.Create(fragment) - fragment.Whole;
         Add(fragment.Account, fragment.Key.Destination, fragment.Key.Tenant, LedgerOutcome.Copied,
-            further * fragment.Facts.Entries, further * fragment.Facts.LineBytes);
+            further.Entries, further.LineBytes);
     }
 
     /// <summary>Subtracts a relabeled dead letter from the stream counts, so that audits no longer expect its lines
@@ -138,7 +138,8 @@ internal sealed class LedgerTable
     }
 
     /// <summary>Moves the counts of a deleted fragment to the tenant of its replacement.</summary>
-    public void Transfer(in FragmentRow replaced, Fragment replacement)
+    /// <param name="owed">The copies of the deleted fragment that lanes still needed.</param>
+    public void Transfer(in FragmentRow replaced, CopyCount owed, Fragment replacement)
     {
         var (account, lines, bytes) = (replaced.Account, replaced.Entries, replaced.LineBytes);
         var (destination, from, _) = replaced.Route.Key;
@@ -153,14 +154,14 @@ internal sealed class LedgerTable
         var pending = _changes.GetValueOrDefault((account, destination, from, LedgerOutcome.Read)).Lines;
         var read = Math.Clamp((stored.Step() ? stored.Long(0) : 0) + pending, 0, lines);
         var readBytes = read == 0 ? 0 : bytes * read / lines;
-        Count(from, -1, replaced.Owed - 1);
-        Count(replacement.Key.Tenant, 1, replacement.Endpoints.Count - 1);
+        Count(from, -1, owed - replaced.Whole);
+        Count(replacement.Key.Tenant, 1, CopyCount.Create(replacement) - replacement.Whole);
 
-        void Count(string tenant, int sign, long copies)
+        void Count(string tenant, int sign, CopyCount copies)
         {
             Add(account, destination, tenant, LedgerOutcome.Read, sign * read, sign * readBytes);
             Add(account, destination, tenant, LedgerOutcome.Again, sign * (lines - read), sign * (bytes - readBytes));
-            Add(account, destination, tenant, LedgerOutcome.Copied, sign * copies * lines, sign * copies * bytes);
+            Add(account, destination, tenant, LedgerOutcome.Copied, sign * copies.Entries, sign * copies.LineBytes);
         }
     }
 

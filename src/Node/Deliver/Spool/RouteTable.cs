@@ -76,9 +76,11 @@ internal sealed class RouteTable(SqliteDatabase database)
         }
 
         var lanes = database.Prepare(
-            """
-            SELECT lanes.id, lanes.route, endpoint, count(*), sum(length), sum(entries)
+            $"""
+            SELECT lanes.id, lanes.route, lanes.endpoint, count(*), sum(length),
+                sum(coalesce(slices.entries, fragments.entries))
             FROM lanes JOIN owed ON owed.lane = lanes.id JOIN fragments ON fragments.id = owed.fragment
+                {SliceTable.Join}
             GROUP BY lanes.id
             """);
         while (lanes.Step())

@@ -70,10 +70,10 @@ internal static class SegmentFormat
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(40), facts.TimestampMax);
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(48), fragment.StoredAt.ToUnixTimeMilliseconds());
         BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(56), partition);
-        BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(60), fragment.Endpoints.Count);
+        BinaryPrimitives.WriteInt32LittleEndian(header.AsSpan(60), GetEndpoints(fragment).Count);
         var rest = WriteName(header.AsSpan(RecordHeaderBytes), destination);
         rest = WriteName(rest, tenant);
-        foreach (var endpoint in fragment.Endpoints) rest = WriteName(rest, endpoint);
+        foreach (var endpoint in GetEndpoints(fragment)) rest = WriteName(rest, endpoint);
         BinaryPrimitives.WriteUInt32LittleEndian(header.AsSpan(4), Crc32C.Append(salt, header.AsSpan(8)));
         return header;
     }
@@ -137,9 +137,14 @@ internal static class SegmentFormat
     private static int HeaderLengthOf(Fragment fragment)
     {
         var length = RecordHeaderBytes + NameBytes(fragment.Key.Destination) + NameBytes(fragment.Key.Tenant);
-        foreach (var endpoint in fragment.Endpoints) length += NameBytes(endpoint);
+        foreach (var endpoint in GetEndpoints(fragment)) length += NameBytes(endpoint);
         return length;
     }
+
+    /// <summary>The endpoints that get the whole fragment if the index is lost. Slices are stored only in the index, so
+    /// a divided fragment has to be checked against the routes again.</summary>
+    private static IReadOnlyList<string> GetEndpoints(Fragment fragment) =>
+        fragment.Slices is null ? fragment.Endpoints : [LaneKey.Unrouted];
 
     private static int NameBytes(string name) => sizeof(ushort) + Encoding.UTF8.GetByteCount(name);
 

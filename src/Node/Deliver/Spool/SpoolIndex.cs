@@ -136,9 +136,10 @@ internal sealed class SpoolIndex
             entries = row.Entries;
             foreach (var lane in row.Route.Lanes.Values)
             {
-                if (!_rows.TryRelease(row, lane.Key.Endpoint, change)) continue;
+                var slice = _rows.Release(row, lane.Key.Endpoint, change);
+                if (slice.IsEmpty) continue;
                 _letters.Add(new DeadLetter(
-                    lane.Key, new FragmentFacts(0, (int)entries, 0, 0, 0), default, lost.Reason, StatusCode: 0,
+                    lane.Key, new FragmentFacts(0, (int)slice.Entries, 0, 0, 0), default, lost.Reason, StatusCode: 0,
                     $"fragment {lost.Id} in {lost.File}: {lost.Fault}", at) { Account = row.Account }, change);
             }
 

@@ -5,6 +5,8 @@ using Weir.Node.OperatingSystem.Linux;
 using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Fragments;
+using Weir.Routing.Delivery.Backlogs;
+using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Deliver.Spool;
@@ -32,7 +34,11 @@ internal readonly record struct LostFragment(long Id, string Reason, string File
 /// <param name="Account">The ledger account of the fragment's lines.</param>
 /// <param name="Hour">The hour of the account.</param>
 /// <param name="Source">The source of the account.</param>
-internal readonly record struct OwedFragment(long Id, int Length, long Account, long Hour, string Source);
+internal readonly record struct OwedFragment(long Id, int Length, long Account, long Hour, string Source)
+{
+    /// <summary>The entries that the lane needs; null if it needs all.</summary>
+    public EntrySlice? Slice { get; init; }
+}
 
 /// <summary>Reads the queue. It has its own connection, so that commits and reads do not wait for each other.</summary>
 internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments) : IDisposable
@@ -48,10 +54,12 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
     // The number of failed reads, by fragment id. Empty on a healthy disk.
     private readonly ConcurrentDictionary<long, int> _failures = new();
     private readonly Lock _reading = new();
+    private readonly SnappyEncoders _encoders = new();
 
     private readonly SqliteStatement _owed = database.Prepare(
-        """
-        SELECT owed.fragment, length, account, hour, source FROM owed JOIN fragments ON fragments.id = owed.fragment
+        $"""
+        SELECT owed.fragment, length, account, hour, source, {SliceTable.Columns}
+        FROM owed JOIN fragments ON fragments.id = owed.fragment JOIN lanes ON lanes.id = owed.lane {SliceTable.Join}
             LEFT JOIN accounts ON accounts.id = account
         WHERE lane = ?1 AND owed.fragment > ?2 ORDER BY owed.fragment LIMIT ?3
         """);
@@ -112,8 +120,10 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
                     break;
                 }
 
-                rows.Add(new OwedFragment(
-                    _owed.Long(0), length, _owed.Long(2), _owed.Long(3), _owed.Text(4)));
+                rows.Add(new OwedFragment(_owed.Long(0), length, _owed.Long(2), _owed.Long(3), _owed.Text(4))
+                {
+                    Slice = SliceTable.Read(_owed, 5),
+                });
             }
         }
 
@@ -203,6 +213,20 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         }
 
         return found;
+    }
+
+    /// <summary>Replaces each fragment of which the lane needs only a slice with that slice.</summary>
+    public void CutSlices(IReadOnlyList<OwedFragment> rows, List<Fragment> fragments)
+    {
+        foreach (var row in rows)
+        {
+            var index = row.Slice is null ? -1 : fragments.FindIndex(fragment => fragment.Id == row.Id);
+            if (index < 0) continue;
+
+            var whole = fragments[index];
+            fragments[index] = FragmentSlices.Cut(whole, row.Slice!.Value, _encoders);
+            whole.Release();
+        }
     }
 
     public IReadOnlyList<StoredDeadLetter> ListLetters(long afterId, int countMax)

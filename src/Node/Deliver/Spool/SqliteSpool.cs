@@ -87,7 +87,11 @@ public sealed class SqliteSpool : ISpool
 
     public ValueTask<IReadOnlyList<Fragment>> ReadAsync(
         LaneKey lane, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel) =>
-        new(Task.Run(() => Read(lane, afterId, fragmentsMax, bytesMax, cancel), cancel));
+        new(Task.Run(() => Read(lane, afterId, fragmentsMax, bytesMax, isWhole: false, cancel), cancel));
+
+    ValueTask<IReadOnlyList<Fragment>> ISpool.ReadWholeAsync(
+        LaneKey lane, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel) =>
+        new(Task.Run(() => Read(lane, afterId, fragmentsMax, bytesMax, isWhole: true, cancel), cancel));
 
     public ValueTask<IReadOnlyList<LaneBacklog>> ListBacklogsAsync(CancellationToken cancel) =>
         new(Task.Run(ListBacklogs, cancel));
@@ -114,6 +118,17 @@ public sealed class SqliteSpool : ISpool
         {
             if (_parts.Index.Find(lane) is { } from) rows.Move(from, targets, change);
         }), cancel));
+
+    ValueTask ISpool.DivideAsync(
+        LaneKey lane, IReadOnlyList<FragmentDivision> divisions, string restTo, CancellationToken cancel)
+    {
+        var targets = divisions.SelectMany(division => division.Shares).Select(share => share.Target.Endpoint);
+        return new(Task.Run(() => Reroute(lane, [.. targets.Append(restTo).Distinct()], (rows, change) =>
+        {
+            foreach (var (id, shares) in divisions)
+                if (rows.TryFind(id, out var row)) rows.Divide(row, lane.Endpoint, shares, restTo, change);
+        }), cancel));
+    }
 
     ValueTask ISpool.ReviseUnlistedAsync(LaneKey lane, CopyTarget rule, CancellationToken cancel) => new(Task.Run(
         () => Reroute(lane, [lane.Endpoint], (rows, change) => rows.ReviseUnlisted(lane, rule, change)), cancel));
@@ -266,7 +281,7 @@ public sealed class SqliteSpool : ISpool
     }
 
     private IReadOnlyList<Fragment> Read(
-        LaneKey key, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel)
+        LaneKey key, long afterId, int fragmentsMax, long bytesMax, bool isWhole, CancellationToken cancel)
     {
         if (_parts.Index.Find(key) is not { } lane) return [];
         var lost = new List<LostFragment>();
@@ -276,6 +291,7 @@ public sealed class SqliteSpool : ISpool
             if (rows.Count == 0) return [];
             var found = _parts.Reader.ReadBodies(rows, lost);
             if (lost.Count > 0) MoveOut(lost);
+            if (!isWhole) _parts.Reader.CutSlices(rows, found);
             if (found.Count > 0) return found;
             afterId = lost[^1].Id; // read on: an empty result would mean that the lane has no backlog
             lost.Clear();

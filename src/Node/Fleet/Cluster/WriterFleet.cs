@@ -3,6 +3,7 @@ using Akka.Streams;
 using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Node.Fleet.Cluster.Hosts;
 using Weir.Node.Fleet.Cluster.Writers;
+using Weir.Node.OperatingSystem.Logging;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
@@ -85,7 +86,7 @@ internal sealed class WriterFleet : IFleet
             PreviousRelease.AddFlags(new KnownWriter
             {
                 Id = member.Id, Name = _name, Address = _address.Advertised, IsExpected = true,
-                ActorAddress = $"{_address.Host}:{_address.ActorPort}",
+                ActorAddress = $"{_address.Host}:{_address.ActorPort}", Version = NodeVersion.Text,
             }),
             _decisions);
         _sync = new DecisionSync(member, _side, _cluster, _decisions, _known, _keys, _journal, events.Log, time);
@@ -151,6 +152,7 @@ internal sealed class WriterFleet : IFleet
         _members = node.Participation.Members;
         _node = node;
         _hosts.Follow(_members);
+        intake.Fleet = new RouteReadiness(_members, _known, _hosts, _decisions);
         var peers = new PeerLinks(
             _member.Id, _side.Calls, router, _open, id => _cluster.Members.Any(one => one.Id == id), _known.IsRunning,
             _time);

@@ -19,6 +19,10 @@ internal static class Refusals
     public static Refusal NoEndpoint { get; } = Of("unknown_endpoint",
         "the writer has no such endpoint", "give all writers the same endpoints");
 
+    public static Refusal RouteUnchecked { get; } = Of("route_unchecked",
+        "the endpoint has a route, and the host has not checked its backlog against it",
+        "upgrade the host and all writers; the data stays in the host's spool");
+
     /// <returns>Null if the version is supported.</returns>
     public static Refusal? OfProtocol(uint version) => version <= OfferLimits.Protocol ? null : Of("newer_protocol",
         $"the writer supports protocol {OfferLimits.Protocol}, but the caller uses {version}",

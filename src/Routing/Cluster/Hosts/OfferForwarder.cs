@@ -187,6 +187,7 @@ internal sealed class OfferForwarder : LaneRunner
         proposal.KeepsCall = _call.IsBusy;
         proposal.SetAsideRoom = _lane.SetAsideRoom;
         proposal.IsSetAside = _lane.Key.IsSetAside;
+        proposal.IsRouteChecked = _lane.Key.Endpoint == _offeredAs.Endpoint && _route.IsChecked(_lane.Key.Destination);
         proposal.IsSide = _lane.Key.Side > 0;
         var lateBefore = UnixNanoseconds.Of(_time.GetUtcNow() - LokiLimits.LateAfter);
         var isLate = FragmentKinds.Of(_lane.Key.Destination) == FragmentKind.LokiPush

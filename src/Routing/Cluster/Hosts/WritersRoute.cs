@@ -19,6 +19,7 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
     private readonly Lock _gate = new();
     private readonly Dictionary<string, string[]> _declared = []; // own endpoints, by destination
     private readonly Dictionary<string, EndpointRoute[]> _routes = []; // cache, by destination
+    private readonly HashSet<string> _checked = []; // destinations
     private volatile IReadOnlyList<DirectoryEntry> _endpoints = [];
 
     /// <summary><see cref="DeclaredEndpoints"/> has changed.</summary>
@@ -76,7 +77,7 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         lock (_gate)
         {
             return _routes.TryGetValue(destination, out var routes) ? routes
-                : _routes[destination] = [.. Match(destination, _endpoints).Select(EndpointPolicies.CreateRoute)];
+                : _routes[destination] = FleetRoutes.CreateRoutes(Match(destination, _endpoints));
         }
     }
 
@@ -95,8 +96,25 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
         }
     }
 
+    internal override bool IsChecked(string destination)
+    {
+        lock (_gate) return _checked.Contains(destination);
+    }
+
+    internal override void SetChecked(string destination, bool isChecked)
+    {
+        lock (_gate)
+        {
+            if (isChecked) _checked.Add(destination);
+            else _checked.Remove(destination);
+        }
+    }
+
+    /// <remarks>An endpoint with a route waits for no former name, because the entries that its route excludes stay
+    /// under that name.</remarks>
     internal override IReadOnlyList<string> FormerNamesOf(LaneKey lane) =>
-        Find(lane) is { } endpoint && endpoint.Name == lane.Endpoint ? endpoint.FormerNames : [];
+        Find(lane) is { } endpoint && endpoint.Name == lane.Endpoint && !FleetRoutes.IsSelective(endpoint)
+            ? endpoint.FormerNames : [];
 
     internal override bool Forwards(LaneKey lane) => lane.IsUnassigned || Find(lane) is not null;
 
@@ -147,5 +165,6 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
     }
 
     private DirectoryEntry? Find(LaneKey lane) => _endpoints.FirstOrDefault(one => one.Name == lane.Endpoint)
-        ?? Match(lane.Destination, _endpoints).Find(one => one.FormerNames.Contains(lane.Endpoint));
+        ?? Match(lane.Destination, _endpoints)
+            .Find(one => one.FormerNames.Contains(lane.Endpoint) && !FleetRoutes.IsSelective(one));
 }

@@ -29,8 +29,8 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
 
     public KnownWriters Known => known;
 
-    /// <summary>The fault for an endpoint of another writer that this writer lacks, or has with other tenants or
-    /// limits. Null if there is none. A difference in tenants or limits is reported only after
+    /// <summary>The fault for an endpoint of another writer that this writer lacks, or has with another route, other
+    /// tenants or other limits. Null if there is none. A difference in tenants or limits is reported only after
     /// <see cref="PolicyGrace"/>.</summary>
     public Fault? Disagreement
     {
@@ -131,6 +131,7 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
         {
             Destination = one.Key, Name = it.Name,
             Policy = EndpointPolicies.Create(hide(one.Key, it.Name), one.Value.GetTenants(it.Name), it.Backlog),
+            Route = FleetRoutes.ToMessage(one.Value.Routes.GetRule(it.Name)),
         })));
         // A stopped writer with this address has been replaced by this one, with a new storage folder.
         foreach (var writer in Others.Where(one => one.Address == known.Self.Address && !known.IsRunning(one.Id)))
@@ -157,13 +158,16 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
         foreach (var (id, settings) in destinations)
             foreach (var endpoint in settings.Endpoints)
                 foreach (var name in endpoint.FormerNames) renamed[hide(id, name)] = hide(id, endpoint.Name);
-        var writers = known.All;
+        // This writer comes first, so that a host without routes gets ones that were configured together.
+        var writers = known.All.OrderByDescending(writer => writer.Id == known.Self.Id).ToList();
         var entries = writers.SelectMany(writer => writer.Endpoints).GroupBy(Hide)
             .Where(same => !renamed.ContainsKey(same.Key)).ToDictionary(same => same.Key, same => new DirectoryEntry
             {
                 Destination = same.First().Destination, Name = same.Key,
                 FormerNames = { renamed.Where(one => one.Value == same.Key).Select(one => one.Key) },
                 Policy = same.Select(EndpointPolicy? (one) => one.Policy).Aggregate(EndpointPolicies.Merge),
+                Route = same.First().Route ?? new EndpointSelector(),
+                IsRouteDisputed = same.Any(one => !Equals(one.Route, same.First().Route)),
             });
         AddMoves(entries, known.Moves);
         foreach (var (id, settings) in destinations)
@@ -224,13 +228,15 @@ internal sealed class Directories(Intake intake, KnownWriters known, Func<string
             return;
         }
 
+        var hasOtherRoute = own.Exists(one => Hide(one) == Hide(endpoint) && !Equals(one.Route, endpoint.Route));
+        var difference = hasOtherRoute ? "route" : "policy";
         var fault = FleetFaults.EndpointsDiffer.Create(other.Name)
                 .With("endpoint", DisplayUrl.ShowEndpoint(endpoint.Name))
-            .With("destination", endpoint.Destination).With(isLacking ? "lacking" : "policy", true)
+            .With("destination", endpoint.Destination).With(isLacking ? "lacking" : difference, true)
             .With("stopped_id", known.IsRunning(other.Id) ? null : other.Id);
         if (isLacking && fault != _disagreement?.Fault)
             intake.Context.Refused.Refused(Refusals.Of("different_endpoints", fault.Message), other.Name);
         _disagreement = (fault with { Since = _disagreement?.Fault.Since ?? intake.Context.Time.GetUtcNow() },
-            isLacking ? TimeSpan.Zero : PolicyGrace);
+            isLacking || hasOtherRoute ? TimeSpan.Zero : PolicyGrace);
     }
 }

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Delivery.Ledger;
+using Weir.Routing.Foundation.Faults;
 using HostRecord = Weir.Protocol.Cluster.ClusterDecision.Types.HostEnrolled;
 
 namespace Weir.Routing.Cluster.Writers;
@@ -235,6 +236,7 @@ internal sealed class HostInventory : IHostInventory
             {
                 Status = status, StartedAtMs = member.StartedAt.ToUnixTimeMilliseconds(),
                 LastSeenMs = member.LastSeen.ToUnixTimeMilliseconds(), KeyFingerprint = member.State.KeyFingerprint,
+                Version = FaultText.Cut(member.State.Version, MembershipLimits.IdLengthMax),
                 BacklogBytes = Math.Max(last?.BacklogBytes ?? reported, 0),
                 Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
                 Remainder = HostRemainders.Find(member.State, last), GoneByMs = 0,
@@ -339,8 +341,8 @@ internal sealed class HostInventory : IHostInventory
     {
         if (record.StartedAtMs != before.StartedAtMs)
             return record.Status == HostStatus.Alive || record.StartedAtMs > before.StartedAtMs;
-        // The stored record can lack these two fields, or have other values.
-        var isMoreComplete = record.HasHasStore != before.HasHasStore
+        // The stored record can lack these fields, or have other values.
+        var isMoreComplete = record.HasHasStore != before.HasHasStore || record.Version != before.Version
             || !record.GrantedTenants.Equals(before.GrantedTenants);
         if (isMoreComplete && record.Status == HostStatus.Alive) return true;
         if (isLastWord && record.StartFailure?.Error != before.StartFailure?.Error) return true;

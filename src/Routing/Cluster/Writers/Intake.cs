@@ -49,6 +49,9 @@ internal sealed class Intake(
     /// <summary>Returns the address of another writer that has an endpoint which this one lacks, or null.</summary>
     public Func<SlotKey, string?> FindOtherWriter { get; set; } = _ => null;
 
+    /// <summary>What this writer knows of the other nodes; null until it has started.</summary>
+    public RouteReadiness? Fleet { get; set; }
+
     public IReadOnlyList<(string Destination, EndpointSettings Endpoint)> Endpoints
     {
         get
@@ -100,6 +103,10 @@ internal sealed class Intake(
         await CloseAsync(slot => slot.Key.Destination == destination && !settings.Endpoints.Contains(slot.Endpoint));
     }
 
+    public IReadOnlyList<string> ListNodesWithoutRoutes() => Fleet?.ListNodesWithoutRoutes() ?? [];
+
+    public bool? FindBacklog(string destination, string endpoint) => Fleet?.FindBacklog(destination, endpoint);
+
     public ValueTask RemoveAsync(string destination, CancellationToken cancel) =>
         ApplyAsync(destination, new DestinationSettings());
 
@@ -138,6 +145,8 @@ internal sealed class Intake(
     public Refusal? FindRefusal(Caller host, Proposal proposal, EndpointSettings? endpoint)
     {
         if (IsRevoked(host.Id)) return Refusals.Revoked;
+        if (!proposal.IsRouteChecked && endpoint is not null && HasRoute(proposal.Destination, endpoint))
+            return Refusals.RouteUnchecked;
         var tenant = proposal.Tenant.Length > 0 ? proposal.Tenant : endpoint?.TenantId;
         return tenant is null || host.Tenants.Count == 0 || host.Tenants.Contains(tenant)
             ? null : Refusals.OfTenant(tenant);
@@ -238,6 +247,11 @@ internal sealed class Intake(
         var partition = PartitionNumber.WithSide(0, key.IsSide ? 1 : 0);
         var tenant = gates.Of(new(key.Destination, endpoint.Name, key.Tenant, partition), endpoint);
         return _slots[key] = new Slot(key, endpoint, tenant, context);
+    }
+
+    private bool HasRoute(string destination, EndpointSettings endpoint)
+    {
+        lock (_gate) return _destinations[destination].Routes.GetRule(endpoint.Name).IsSelective;
     }
 
     private Slot[] OpenSlots()

@@ -24,6 +24,10 @@ internal sealed class BacklogController(
 
     private readonly ByteGate _turn = new(bytesMax: 0, countMax: 1); // an asynchronous mutex
     private readonly BlockedSources _blocked = new(events, time);
+    private readonly BacklogDivider _divider = new(spool, committer);
+
+    /// <summary>Null on a standalone node, which always knows its routes.</summary>
+    public RouteChecks? Checks { get; init; }
 
     /// <summary>The last reroute did not finish, and has to be repeated.</summary>
     public bool IsBehind { get; private set; }
@@ -42,6 +46,7 @@ internal sealed class BacklogController(
             lanes.SuspendStarts();
             await change();
             if (lanes.Stale.NeedsReload) await ReloadAllAsync(cancel);
+            foreach (var destination in Checks?.Update() ?? []) await CheckAsync(destination, cancel);
             for (var round = 0; round < RoundsMax && await PlanAsync(cancel) is [_, ..] actions; round++)
                 await ExecuteAsync(actions, mayBeOvertaken: lanes.IsInFleet, cancel);
             IsBehind = false;
@@ -78,14 +83,17 @@ internal sealed class BacklogController(
     {
         if (lanes.GetRoutes(destination).FirstOrDefault(route => route.Name == to) is not { } target) return null;
         var fragments = 0L;
-        await RerouteAsync(() =>
+        await RerouteAsync(async () =>
         {
             var moved = lanes.Describe().FindAll(one => from != to && one.BacklogFragments > 0
                 && one.Lane.Destination == destination && one.Lane.Endpoint == from
                 && (tenant is null || one.Lane.Tenant == tenant));
-            fragments = moved.Sum(one => one.BacklogFragments);
-            var actions = moved.ConvertAll<BacklogAction>(one => BacklogRouter.PlanSuccession(one.Lane, target));
-            return ExecuteAsync(actions, mayBeOvertaken: true, cancel);
+            var actions = moved.ConvertAll(one => BacklogRouter.PlanSuccession(one.Lane, target));
+            var sharedBefore = _divider.FragmentsShared;
+            _divider.Forget(moved.Select(one => one.Lane));
+            await ExecuteAsync(actions, mayBeOvertaken: true, cancel);
+            fragments = target.IsSelective
+                ? _divider.FragmentsShared - sharedBefore : moved.Sum(one => one.BacklogFragments);
         }, cancel);
         return fragments;
     }
@@ -188,11 +196,31 @@ internal sealed class BacklogController(
             foreach (var fragment in fragments) lanes.Add(fragment, isInDoubt: false);
         }, cancel);
 
+    /// <summary>Checks the backlogs that a host has stored without knowing the routes.</summary>
+    private async ValueTask CheckAsync(string destination, CancellationToken cancel)
+    {
+        var routes = lanes.GetRoutes(destination);
+        var unverified = lanes.ListBacklogged().FindAll(lane => lane.Destination == destination);
+        var checks = unverified.Select(lane => BacklogRouter.PlanCheck(lane, routes)).OfType<BacklogAction>().ToList();
+        _divider.Forget(unverified);
+        if (checks.Count > 0) await ExecuteAsync(checks, mayBeOvertaken: true, cancel);
+        Checks!.NoteChecked(destination);
+    }
+
     private async ValueTask<List<BacklogAction>> PlanAsync(CancellationToken cancel)
     {
-        var moves = lanes.ListBacklogged()
+        var backlogged = lanes.ListBacklogged();
+        _divider.Keep(backlogged);
+        var moves = backlogged
             .Select(lane => BacklogRouter.PlanMove(lane, lanes.GetRoutes(lane.Destination), lanes.IsInFleet))
             .OfType<BacklogAction>().ToList();
+        if (moves.Exists(move => move is BacklogAction.Divide))
+        {
+            var lastIds = (await spool.ListBacklogsAsync(cancel)).ToDictionary(one => one.Lane, one => one.LastId);
+            moves.RemoveAll(move => move is BacklogAction.Divide division
+                && _divider.HasDivided(division, lastIds.GetValueOrDefault(division.Lane)));
+        }
+
         if (moves.Count > 0) return moves;
         var revisions = (await spool.ListUnlistedAsync(cancel))
             .Select(copies => BacklogRouter.PlanRevision(copies, lanes.GetRoutes(copies.Lane.Destination)));
@@ -205,8 +233,9 @@ internal sealed class BacklogController(
     /// rollout.</param>
     private async ValueTask ExecuteAsync(List<BacklogAction> actions, bool mayBeOvertaken, CancellationToken cancel)
     {
-        var successors = actions.OfType<BacklogAction.Move>().Where(move => move.IsSuccession)
-            .Select(move => move.Lane.Whole with { Endpoint = move.Targets[0].Endpoint }).ToHashSet();
+        // Side lanes go last, so that a failure does not let them overtake their shared lane.
+        actions = [.. actions.OrderBy(action => action.Affected.FirstOrDefault().Partition)];
+        var successors = actions.SelectMany(ListSuccessors).Select(lane => lane.Whole).ToHashSet();
         var affected = actions.SelectMany(action => action.Affected).ToHashSet();
         var groups = affected.Select(lane => lane.Whole).ToHashSet();
 
@@ -217,13 +246,12 @@ internal sealed class BacklogController(
 
         // Cancel pending discards of these lanes, which would also hit the older fragments that are moved in.
         lanes.Discards.Remove(mark => affected.Contains(mark.Lane));
+        foreach (var division in actions.OfType<BacklogAction.Divide>()) await _divider.BeginAsync(division, cancel);
         await committer.RunBetweenCommitsAsync(async () =>
         {
             try
             {
-                // Side lanes go last, so that a failure does not let them overtake their shared lane.
-                foreach (var action in actions.OrderBy(one => one.Affected.FirstOrDefault().Partition))
-                    await ExecuteAsync(action);
+                foreach (var action in actions) await ExecuteAsync(action);
             }
             finally
             {
@@ -246,20 +274,34 @@ internal sealed class BacklogController(
         switch (action)
         {
             case BacklogAction.Move(var lane, var targets, var isSuccession):
-                if (isSuccession)
-                {
-                    events.Log.Write(LogSeverity.Info, lane.Destination, "moving a backlog to another endpoint",
-                        new("from", lane.ShownEndpoint), new("to", DisplayUrl.ShowEndpoint(targets[0].Endpoint)),
-                new("tenant", lane.Tenant));
-                }
-
+                if (isSuccession) LogSuccession(lane, targets[0]);
                 await spool.MoveAsync(lane, targets, CancellationToken.None);
+                _divider.Forget(action.Affected);
+                break;
+            case BacklogAction.Divide division:
+                if (division.IsSuccession) LogSuccession(division.Lane, division.Targets[0]);
+                await _divider.FinishAsync(division);
+                _divider.Forget(action.Affected.Where(affected => affected != division.Lane));
                 break;
             case BacklogAction.Revise revise:
                 await spool.ReviseUnlistedAsync(revise.Lane, revise.Rule, CancellationToken.None);
+                _divider.Forget(action.Affected);
                 break;
         }
     }
+
+    /// <summary>Lists the lanes that get entries which were stored for another endpoint.</summary>
+    private static IEnumerable<LaneKey> ListSuccessors(BacklogAction action) => action switch
+    {
+        BacklogAction.Move { IsSuccession: true } move => action.Affected.Where(lane => lane != move.Lane),
+        BacklogAction.Divide division when division.IsSuccession || division.IsCheck =>
+            action.Affected.Where(lane => lane != division.Lane),
+        _ => [],
+    };
+
+    private void LogSuccession(LaneKey lane, CopyTarget successor) => events.Log.Write(
+        LogSeverity.Info, lane.Destination, "moving a backlog to another endpoint", new("from", lane.ShownEndpoint),
+        new("to", DisplayUrl.ShowEndpoint(successor.Endpoint)), new("tenant", lane.Tenant));
 
     private async ValueTask<bool> TryDropAsync(CancellationToken cancel)
     {

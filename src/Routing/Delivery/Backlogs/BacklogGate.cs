@@ -1,10 +1,22 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Backlogs;
+
+/// <summary>Identifies the lanes that a builder feeds.</summary>
+/// <param name="Choice">The endpoints on the route of the builder's streams; null for all endpoints.</param>
+internal readonly record struct GateKey(FragmentKey Fragments, EndpointChoice? Choice)
+{
+    public bool Feeds(LaneSnapshot lane)
+    {
+        var key = lane.Status.Lane;
+        return Choice is null || Choice.Contains(key.Endpoint) || key.IsUnassigned || key.Endpoint == LaneKey.Unrouted;
+    }
+}
 
 /// <summary>Applies backpressure: sources wait here while a lane that they feed is full. Thread-safe.</summary>
 /// <remarks>The lock protects the three dictionaries, and is not held during calls to the lane set.</remarks>
@@ -12,11 +24,11 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, ByteGate> _intakes = [];
-    private readonly Dictionary<FragmentKey, Waiters> _waiting = [];
+    private readonly Dictionary<GateKey, Waiters> _waiting = [];
 
     // The sources whose last batch was admitted to a full lane, with that lane's key. They wait before their next
     // batch.
-    private readonly Dictionary<SourceKey, FragmentKey> _deferred = [];
+    private readonly Dictionary<SourceKey, GateKey> _deferred = [];
     private volatile bool _isInUse;
     private volatile bool _isAtShare; // a source waits because the rest of the spool is for those that cannot
     private volatile LimitPlan _plan = new([], null);
@@ -60,17 +72,17 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     }
 
     /// <summary>Finds a full lane among those that receive the fragments of a key.</summary>
-    public FullLane? FindFull(FragmentKey key, Urgency urgency = Urgency.Perishable)
+    public FullLane? FindFull(GateKey key, Urgency urgency = Urgency.Perishable)
     {
         ByteGate? intake;
-        lock (_gate) intake = _intakes.GetValueOrDefault(key.Destination);
+        lock (_gate) intake = _intakes.GetValueOrDefault(key.Fragments.Destination);
         if (intake is null) return null;
         var room = lanes.MeasureRoom();
         var plan = _plan;
         // Batches that are not encoded yet count with their full size, so that they cannot overrun the reserve.
         var free = room.Free - committer.PendingBytes - intake.Bytes;
         return free > room.Share && plan.OverLimit.Count == 0 ? null
-            : BacklogLimiter.FindFull(lanes.Capture(key), plan, room, free, urgency);
+            : BacklogLimiter.FindFull(lanes.Capture(key.Fragments).FindAll(key.Feeds), plan, room, free, urgency);
     }
 
     /// <summary>Returns when the lanes of a key have room for a batch.</summary>
@@ -78,7 +90,7 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     /// this one, so waiting now would delay its whole lane. The source then waits before its next batch instead, unless
     /// more than a quarter of the spool's reserve is already used.</remarks>
     /// <returns>Whether the caller had to wait.</returns>
-    public async ValueTask<bool> PassAsync(IBatch batch, FragmentKey key, CancellationToken cancel)
+    public async ValueTask<bool> PassAsync(IBatch batch, GateKey key, CancellationToken cancel)
     {
         var hasWaited = false;
         while (FindBlocked(batch, key) is { } blocked)
@@ -108,7 +120,7 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     /// <returns>The source components that stay blocked.</returns>
     public List<(string Source, FullLane By)> Review()
     {
-        KeyValuePair<FragmentKey, Waiters>[] all;
+        KeyValuePair<GateKey, Waiters>[] all;
         lock (_gate) all = [.. _waiting];
         var blocked = new List<(string Source, FullLane By)>();
         foreach (var (key, waiters) in all)
@@ -144,13 +156,13 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
         return batch.Checkpoint.ReadUrgency?.Invoke() ?? Urgency.CanWait;
     }
 
-    private FragmentKey? FindDeferred(Checkpoint? checkpoint)
+    private GateKey? FindDeferred(Checkpoint? checkpoint)
     {
         if (!_isInUse || checkpoint is not { IsSent: false }) return null;
         lock (_gate) return _deferred.TryGetValue(checkpoint.Source, out var earlier) ? earlier : null;
     }
 
-    private FragmentKey? FindBlocked(IBatch batch, FragmentKey key)
+    private GateKey? FindBlocked(IBatch batch, GateKey key)
     {
         var checkpoint = batch.Checkpoint;
         var urgency = GetUrgency(batch);
@@ -172,7 +184,7 @@ internal sealed class BacklogGate(ISpool spool, Committer committer, LaneSet lan
     }
 
     /// <summary>Returns the waiters of a key, and creates them if necessary. Call it under the lock.</summary>
-    private Waiters GetWaiters(FragmentKey key)
+    private Waiters GetWaiters(GateKey key)
     {
         if (!_waiting.TryGetValue(key, out var waiters)) _waiting[key] = waiters = new(new PauseGate(isDown: true), []);
         _isInUse = true;

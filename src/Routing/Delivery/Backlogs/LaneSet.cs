@@ -83,6 +83,11 @@ internal sealed class LaneSet(
         lock (_gate) return [.. _destinations.Keys];
     }
 
+    public List<string> ListDestinations()
+    {
+        lock (_gate) return [.. _destinations.Keys];
+    }
+
     public List<LaneKey> ListAll()
     {
         lock (_gate) return [.. _lanes.Keys];
@@ -162,8 +167,7 @@ internal sealed class LaneSet(
             hasUnrouted = ListAhead(key, LaneKey.Unrouted).Any();
         }
 
-        (fragment.Endpoints, fragment.UnlistedAt) =
-            BacklogRouter.ChooseEndpoints(fragment, GetRoutes(key.Destination), hasUnassigned, hasUnrouted);
+        BacklogRouter.Assign(fragment, GetRoutes(key.Destination), hasUnassigned, hasUnrouted);
     }
 
     /// <summary>Adds a durable fragment to the lane of each of its endpoints.</summary>
@@ -178,7 +182,8 @@ internal sealed class LaneSet(
                 var key = new LaneKey(destination, endpoint, tenant, partition);
                 if (!_lanes.TryGetValue(key, out var lane)) EnsureRunner(lane = Create(key));
                 if (isInDoubt) lane.NoteBegun(fragment.Id);
-                lane.Add(fragment);
+                var slice = fragment.GetSlice(endpoint);
+                lane.Add(slice.IsWhole ? fragment : FragmentSlices.Cut(fragment, slice, context.Encoders));
                 _runners.SetAside.Track(lane);
             }
         }

@@ -77,7 +77,7 @@ internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge =
         var completeTo = long.MaxValue;
         foreach (var backlog in backlogs)
         {
-            var next = await spool.ReadAsync(
+            var next = await spool.ReadWholeAsync(
                 backlog.Lane, afterId, ReplaceFragmentsMax, ReplaceBytesMax / backlogs.Count, cancel);
             read.AddRange(next);
             if (next.Count > 0 && next[^1].Id < backlog.LastId) completeTo = Math.Min(completeTo, next[^1].Id);
@@ -104,6 +104,7 @@ internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge =
         KeepsEndpoints ? original.Endpoints : [LaneKey.Unrouted], original.Facts, original.Body.ToArray())
     {
         ReplacedId = original.Id, Account = original.Account, Streams = CountStreams(original),
+        KeepsEndpoints = KeepsEndpoints,
     };
 
     /// <summary>Returns the partition of the shared lane, even for a fragment from a side lane or from the lane of a

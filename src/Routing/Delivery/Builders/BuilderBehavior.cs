@@ -2,6 +2,7 @@ using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -40,6 +41,8 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     private readonly string _source;
     private readonly string _endpoint;
     private readonly bool _isSurplus;
+    private readonly EndpointChoice? _choice;
+    private readonly bool _keepsEndpoints;
     private readonly Destination _destination;
     private readonly DeliveryContext _context;
     private readonly OpenFragment _open = new();
@@ -59,6 +62,8 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
     {
         (_key, _source, _endpoint) = key;
         _isSurplus = key.IsSurplus;
+        _choice = key.Choice;
+        _keepsEndpoints = key.KeepsEndpoints;
         _destination = destination;
         _context = context;
         _tick = ReadTick.For(context.Time);
@@ -115,7 +120,15 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         _open.Abandon(); // empty after an orderly stop, which seals first
     }
 
-    private IReadOnlyList<string> Endpoints => _endpoint.Length > 0 ? [_endpoint] : _destination.Limits.Endpoints;
+    private IReadOnlyList<string> Endpoints
+    {
+        get
+        {
+            if (_endpoint.Length > 0) return [_endpoint];
+            if (_choice is null) return _destination.Limits.Endpoints;
+            return _choice.Endpoints.Count > 0 ? _choice.Endpoints : [LaneKey.Unrouted];
+        }
+    }
 
     private bool IsLarge => _open.BytesUsed >= LargeBytes;
 
@@ -278,6 +291,8 @@ internal sealed class BuilderBehavior : IBehavior<BuilderMessage>
         _sealedAt = _context.Time.GetTimestamp();
         _isAfterLarge = IsLarge;
         var pending = _open.Seal(_key, _source, Endpoints, _context.Encoders);
+        pending.Fragment.RoutedBy = _choice?.Routes.Text ?? "";
+        pending.Fragment.KeepsEndpoints = _keepsEndpoints;
         if (_isSurplus)
         {
             pending.Fragment.IsSurplus = true;

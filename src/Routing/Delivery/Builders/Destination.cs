@@ -5,6 +5,7 @@ using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Delivery.Series;
 using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Delivery.Tailing;
@@ -36,10 +37,12 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     private DestinationSettings _settings = new();
     private DestinationLimits _limits = new([], BuilderBehavior.FragmentBytesMax, TimeSpan.FromSeconds(1), 0,
         int.MaxValue);
+    private RouteSet _fleetRoutes = RouteSet.None;
     private CardinalityGuard? _guard;
     private SampleMetrics? _sampleMetrics;
     private EndpointWait? _wait;
-    private bool _isHeld = true; // guarded by the lock, like the next field
+    private bool _isHeld = true; // guarded by the lock, like the next two fields
+    private bool _hasRoutedBuilders;
     private bool _isStopped;
 
     public string Id => id;
@@ -59,17 +62,14 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     /// change.</summary>
     public CardinalityGuard? Guard => Volatile.Read(ref _guard);
 
-    /// <summary>The endpoints, grouped by the samples that they get. There is one view for all endpoints if they get
-    /// the same samples, and otherwise one view for each endpoint.</summary>
-    public IReadOnlyList<EndpointView> Views
+    /// <summary>Whether stored data must keep its endpoints, because it was encoded or relabeled for them.</summary>
+    public bool KeepsEndpoints
     {
         get
         {
-            var endpoints = Settings.Endpoints;
-            if (endpoints.Count == 0) return [new EndpointView("", SampleView.Whole)];
-            return endpoints.All(endpoint => endpoint.View == endpoints[0].View)
-                ? [new EndpointView("", endpoints[0].View)]
-                : [.. endpoints.Select(endpoint => new EndpointView(endpoint.Name, endpoint.View))];
+            var settings = Settings;
+            if (settings.Router is not null || EndpointView.AreDifferent(settings)) return true;
+            return !settings.Routes.IsEmpty && !FollowsFleet(settings) && settings.Endpoints[0].View.Rules.Count > 0;
         }
     }
 
@@ -121,23 +121,42 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         var batchBytes = BuilderBehavior.FragmentBytesMax;
         var batchWait = endpoints.Count == 0 ? TimeSpan.FromSeconds(1) : endpoints.Min(endpoint => endpoint.BatchWait);
         foreach (var endpoint in endpoints) batchBytes = Math.Min(batchBytes, endpoint.BatchBytes);
-        string[] names = context.Cluster is null || settings.IsLocal
-            ? [.. endpoints.Select(endpoint => endpoint.Name)] : [context.Cluster.Placeholder];
+        string[] names = FollowsFleet(settings)
+            ? [context.Cluster!.Placeholder] : [.. endpoints.Select(endpoint => endpoint.Name)];
         // If the last endpoint is removed, keep its name: builders still hold lines for it, which wait in the spool
-        // until it is configured again.
+        // until it is configured again. With routes, only builders from before them use these names.
+        var keepsNames = names.Length == 0 || (!settings.Routes.IsEmpty && !FollowsFleet(settings));
         Volatile.Write(ref _limits, new DestinationLimits(
-            names.Length > 0 ? names : Limits.Endpoints, batchBytes, batchWait, settings.StreamsMax,
-            settings.EntriesMax));
+            keepsNames ? Limits.Endpoints : names, batchBytes, batchWait, settings.StreamsMax, settings.EntriesMax));
         Gate.Resize(settings.CapacityBytes);
         if (Guard?.Options != settings.CardinalityGuard)
         {
             Volatile.Write(ref _guard, settings.CardinalityGuard is { } options
-                ? new CardinalityGuard(id, options, context.CardinalityEvents) : null);
+                ? new CardinalityGuard(id, options, context.CardinalityEvents)
+                {
+                    RoutedLabels = GetRoutes(settings).LabelNames,
+                }
+                : null);
         }
 
+        if (FollowsFleet(settings)) UseFleetRoutes();
+        else Guard?.RoutedLabels = settings.Routes.LabelNames;
         Volatile.Write(ref _settings, settings);
         // a load balancer without a backend spools its records instead
         Hold(names.Length == 0 && settings.Router is null);
+    }
+
+    /// <summary>Whether the endpoints and their routes come from the writers of a fleet.</summary>
+    public bool FollowsFleet(DestinationSettings settings) => context.Cluster is not null && !settings.IsLocal;
+
+    /// <summary>The routes that new data follows. Inlets detect a change by comparing references.</summary>
+    public RouteSet GetRoutes(DestinationSettings settings) =>
+        FollowsFleet(settings) ? Volatile.Read(ref _fleetRoutes) : settings.Routes;
+
+    /// <summary>Call it when the writers' endpoints have changed.</summary>
+    public void FollowFleet()
+    {
+        if (FollowsFleet(Settings)) UseFleetRoutes();
     }
 
     /// <summary>Waits until the destination has an endpoint. If the batch's source also feeds another destination that
@@ -169,6 +188,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         lock (_gate)
         {
             if (_isStopped) throw Stopped();
+            _hasRoutedBuilders |= key.Choice is not null;
             if (!_builders.TryGetValue(key, out var builder))
                 _builders[key] = builder = new LaneBuilder(key, this, context);
             return builder;
@@ -186,15 +206,29 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         foreach (var builder in others) await builder.SealAsync(cancel);
     }
 
+    /// <summary>Seals the builders from before a change of routes, so that a stream's entries are stored in order when
+    /// it moves to another builder.</summary>
+    public async ValueTask SealOtherRoutesAsync(RouteSet routes, CancellationToken cancel)
+    {
+        LaneBuilder[] others;
+        lock (_gate)
+        {
+            if (routes.IsEmpty && !_hasRoutedBuilders) return;
+            others = [.. _builders.Values.Where(builder => (builder.Key.Choice?.Routes ?? RouteSet.None) != routes)];
+        }
+
+        foreach (var builder in others) await builder.SealAsync(cancel);
+    }
+
     /// <summary>Returns when the backlogs of a key may grow. Call it before any part of the batch is posted.</summary>
-    public async ValueTask AwaitRoomAsync(IBatch batch, FragmentKey key, CancellationToken cancel)
+    public async ValueTask AwaitRoomAsync(IBatch batch, GateKey key, CancellationToken cancel)
     {
         if (Settings.BlockOnOverflow && await backlogs.PassAsync(batch, key, cancel))
             await Barrier.PassAsync(batch.Checkpoint, cancel);
     }
 
     /// <summary>Whether batches are dropped because a backlog is full and sources must not wait.</summary>
-    public bool IsShedding(FragmentKey key) =>
+    public bool IsShedding(GateKey key) =>
         !Settings.BlockOnOverflow && backlogs.FindFull(key) is { IsStalled: true };
 
     /// <summary>Gives a batch to its builder. Waits for room, unless the configuration drops batches instead.</summary>
@@ -205,7 +239,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     {
         var charge = ChargeOf(batch);
         if (Settings.BlockOnOverflow) await Gate.EnterAsync(charge, cancel);
-        else if (IsShedding(builder.Key.Fragments) || !Gate.TryEnter(charge)) return null;
+        else if (IsShedding(builder.Key.Lanes) || !Gate.TryEnter(charge)) return null;
         while (!await builder.TryPostAsync(batch, charge, Settings.BlockOnOverflow, cancel))
             builder = BuilderOf(builder.Key);
         return builder;
@@ -309,6 +343,14 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     }
 
     private ChannelClosedException Stopped() => new($"{id} is stopped");
+
+    private void UseFleetRoutes()
+    {
+        var endpoints = context.Cluster!.GetRoutes(id);
+        var routes = endpoints.Count > 0 ? endpoints[0].Routes : RouteSet.None;
+        Guard?.RoutedLabels = routes.LabelNames;
+        if (routes.Text != _fleetRoutes.Text) Volatile.Write(ref _fleetRoutes, routes);
+    }
 
     private void Hold(bool isHeld)
     {

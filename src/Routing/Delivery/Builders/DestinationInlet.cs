@@ -6,6 +6,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Foundation.Metrics;
@@ -15,7 +16,7 @@ using Weir.Routing.Pipeline.Components;
 namespace Weir.Routing.Delivery.Builders;
 
 /// <summary>Passes one source's lines to the builders. It adds external labels, and splits each batch by tenant,
-/// partition and side lane.</summary>
+/// endpoints, partition and side lane.</summary>
 /// <remarks>Runs on the source's loop. The route of each label set is computed once and cached.</remarks>
 internal sealed class DestinationInlet(Destination destination) : ILogsInlet
 {
@@ -30,6 +31,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
     private readonly List<LaneBuilder> _targets = [];
     private Dictionary<LaneBuilder, int>? _places; // the index in _targets of each builder but the first
     private DestinationSettings? _settings;
+    private RouteSet _routeSet = RouteSet.None;
+    private RouteSet? _sealedFor; // the builders of all other routes have been sealed
     private string _source = "";
     private CardinalityGuard? _guard;
     private int _layout;
@@ -60,7 +63,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             AssignStreams(batch);
             await ChooseBuildersAsync(batch, cancel);
             AssignTargets(batch.Count);
-            foreach (var target in _targets) await destination.AwaitRoomAsync(batch, target.Key.Fragments, cancel);
+            foreach (var target in _targets) await destination.AwaitRoomAsync(batch, target.Key.Lanes, cancel);
             if (destination.Taps.Open is { } taps)
                 LineTaps.Show(
                     taps, batch, destination.Id, _targetOf, i => destination.Settings.TenantOf(_targets[i].Tenant));
@@ -146,6 +149,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var settings = _settings!;
         if (_layout != settings.Layout) await destination.SealOtherLayoutsAsync(settings.Layout, cancel);
         _layout = settings.Layout;
+        if (_sealedFor != _routeSet) await destination.SealOtherRoutesAsync(_routeSet, cancel);
+        _sealedFor = _routeSet;
         var clock = UnixNanoseconds.Of(destination.Time.GetUtcNow());
         var hasOldLines = batch.Checkpoint?.HasOldLines == true;
         if (!hasOldLines) ObserveClocks(clock);
@@ -181,12 +186,15 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var guard = destination.Guard;
         var guardVersion = guard?.Version ?? 0;
         var tenantsVersion = destination.Tenants.Version;
-        var hasSameSettings = ReferenceEquals(_settings, destination.Settings);
+        var settings = destination.Settings;
+        var routeSet = destination.GetRoutes(settings);
+        var hasSameSettings = ReferenceEquals(_settings, settings) && _routeSet == routeSet;
         var hasSameGuard = ReferenceEquals(_guard, guard) && guardVersion == _guardVersion;
         if (hasSameSettings && hasSameGuard && tenantsVersion == _tenantsVersion && source == _source) return;
 
         _source = source;
-        _settings = destination.Settings;
+        _settings = settings;
+        _routeSet = routeSet;
         _guard = guard;
         _guardVersion = guardVersion;
         _tenantsVersion = tenantsVersion;
@@ -254,7 +262,8 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
             : destination.Changed(tenant, _guard!.Options.Action);
         destination.Taps.Sources.Add(_source, guarded.Labels);
         var fragments = new FragmentKey(destination.Id, tenant, settings.GetPartition(guarded.Labels));
-        var builder = destination.BuilderOf(new BuilderKey(fragments, _source) { IsSurplus = admission.IsSurplus });
+        var builder = destination.BuilderOf(
+            new BuilderKey(fragments, _source) { IsSurplus = admission.IsSurplus, Choice = _routeSet.Choose(visible) });
         return new StreamRoute(guarded.Labels, builder)
         {
             Metadata = [.. guarded.Metadata, .. original], Changed = changed, IsTenantRefused = admission.IsRefused,
@@ -292,7 +301,7 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var bytes = 0L;
         foreach (ref var entry in batch.Entries) bytes += entry.LineLength;
         destination.CountArrived(batch, builder.Tenant, batch.Count, bytes);
-        if (!destination.IsShedding(builder.Key.Fragments))
+        if (!destination.IsShedding(builder.Key.Lanes))
         {
             // A small batch is appended on the source's loop, without a message to the builder.
             var isAppended = builder.TryAppend(batch);

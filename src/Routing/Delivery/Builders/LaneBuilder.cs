@@ -1,9 +1,12 @@
 using System.Globalization;
 using System.Threading.Channels;
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Committing;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Builders;
@@ -23,14 +26,25 @@ internal readonly record struct BuilderKey(FragmentKey Fragments, string Source,
     /// <inheritdoc cref="Fragment.IsSurplus"/>
     public bool IsSurplus { get; init; }
 
+    /// <summary>The endpoints on the route of the builder's streams; null if the destination has no routes.</summary>
+    public EndpointChoice? Choice { get; init; }
+
+    /// <inheritdoc cref="Fragment.KeepsEndpoints"/>
+    public bool KeepsEndpoints { get; init; }
+
+    public GateKey Lanes => new(Fragments, Choice);
+
     /// <summary>The builder's name in the actor tree, such as <c>loki.write.default
     /// loki.source.file.logs</c>.</summary>
     public string Name => string.Join(' ', new[]
     {
-        Fragments.Destination, Endpoint, Fragments.Tenant,
+        Fragments.Destination, Choice is null ? Endpoint : DescribeChoice(Choice), Fragments.Tenant,
         Describe("", PartitionNumber.GetShard(Fragments.Partition)),
         Describe("side lane ", PartitionNumber.GetSide(Fragments.Partition)), Source, IsSurplus ? "surplus" : "",
     }.Where(part => part.Length > 0));
+
+    private static string DescribeChoice(EndpointChoice choice) =>
+        string.Join('+', choice.Endpoints.Select(DisplayUrl.ShowEndpoint));
 
     private static string Describe(string prefix, int number) =>
         number > 0 ? prefix + number.ToString(CultureInfo.InvariantCulture) : "";

@@ -3,6 +3,7 @@ using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Delivery.Builders;
@@ -13,6 +14,7 @@ namespace Weir.Routing.Delivery.Builders;
 internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
 {
     private DestinationSettings? _settings;
+    private RouteSet _routes = RouteSet.None;
     private string _source = "";
     private ViewRoutes[] _views = [];
 
@@ -32,8 +34,8 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
             await FollowAsync(((IBatch)batch).Source, cancel);
             foreach (var view in _views)
             {
+                if (view.IsCopy) batch.Arrival = LedgerOutcome.Copied;
                 await SendAsync(batch, view, cancel);
-                batch.Arrival = LedgerOutcome.Copied; // the ledger counts these samples as copies for further endpoints
             }
 
             Count(batch);
@@ -66,12 +68,19 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
     private async ValueTask FollowAsync(string source, CancellationToken cancel)
     {
         var settings = destination.Settings;
-        if (ReferenceEquals(_settings, settings) && source == _source) return;
+        var routes = destination.GetRoutes(settings);
+        if (ReferenceEquals(_settings, settings) && _routes == routes && source == _source) return;
         foreach (var view in _views)
             foreach (var builder in view.Builders) await builder.SealAsync(cancel);
         await destination.SealOtherLayoutsAsync(settings.Layout, cancel);
+        await destination.SealOtherRoutesAsync(routes, cancel);
         foreach (var view in _views) view.Forget();
-        _views = [.. destination.Views.Select(view => new ViewRoutes(destination, settings, view, source))];
+        _views =
+        [
+            .. EndpointView.List(settings)
+                .Select(view => new ViewRoutes(destination, settings, view, source) { RouteSet = routes }),
+        ];
+        _routes = routes;
         (_settings, _source) = (settings, source);
     }
 
@@ -79,7 +88,7 @@ internal sealed class SamplesInlet(Destination destination) : ISamplesInlet
     {
         view.Assign(batch);
         if (destination.SeriesTaps.IsObserving) destination.SeriesTaps.Offer(view.Describe(batch));
-        foreach (var builder in view.Builders) await destination.AwaitRoomAsync(batch, builder.Key.Fragments, cancel);
+        foreach (var builder in view.Builders) await destination.AwaitRoomAsync(batch, builder.Key.Lanes, cancel);
         for (var target = 0; target < view.Builders.Count; target++)
         {
             for (var next = 0; view.TryEncode(batch, target, ref next) is { } part;)

@@ -16,7 +16,8 @@ internal sealed class SentMetadata(TimeProvider time)
     /// <summary>Adds the metadata that is due to the samples.</summary>
     /// <param name="metadata">The encoded metric metadata, from
     /// <see cref="Weir.Protocol.Batches.SampleBatch.Metadata"/>.</param>
-    public void AddTo(EncodedPart part, ReadOnlySpan<byte> metadata, TimeSpan each)
+    /// <param name="names">The metrics whose metadata may be sent; null for all.</param>
+    public void AddTo(EncodedPart part, ReadOnlySpan<byte> metadata, TimeSpan each, MetricNames? names = null)
     {
         lock (_gate)
         {
@@ -26,6 +27,7 @@ internal sealed class SentMetadata(TimeProvider time)
             var fields = new FieldReader(metadata);
             for (var start = 0; fields.TryRead(); start = fields.Offset)
             {
+                if (names?.Contains(fields.Bytes) == false) continue;
                 var field = metadata[start..fields.Offset];
                 // Skip metadata that does not fit. It stays due, and is sent with later samples.
                 if (part.BytesUsed + field.Length > BuilderBehavior.FragmentBytesMax) continue;

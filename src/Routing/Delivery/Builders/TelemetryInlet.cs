@@ -36,7 +36,7 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
             await destination.Barrier.PassAsync(batch.Checkpoint, cancel);
             if (batch.Signal == OtlpSignal.Logs && destination.Taps.Open is { } taps) Show(taps, batch, tenant);
             var key = new BuilderKey(new FragmentKey(destination.Id, tenant, 0), ((IBatch)batch).Source);
-            await destination.AwaitRoomAsync(batch, key.Fragments, cancel);
+            await destination.AwaitRoomAsync(batch, key.Lanes, cancel);
             var settings = destination.Settings;
             if (settings.Router is null) await PostAllAsync(batch, batch, key, cancel);
             else await SpreadAsync(batch, key, settings, cancel);

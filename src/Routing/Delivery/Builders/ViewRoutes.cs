@@ -3,14 +3,11 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
 using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Delivery.Series;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Builders;
-
-/// <summary>Endpoints of a destination that get the same samples.</summary>
-/// <param name="Endpoint">The name of the only endpoint in the view; empty for all endpoints.</param>
-internal readonly record struct EndpointView(string Endpoint, SampleView View);
 
 /// <summary>Computes and caches the final labels and builders of one source's samples, for endpoints that get the same
 /// samples.</summary>
@@ -19,12 +16,15 @@ internal sealed class ViewRoutes(
 {
     private const int RoutesMax = 100_000;
     private const int Dropped = -1;
+    private const int Elsewhere = -2; // the series belongs to another view
 
     private readonly LabelSetTable<Route> _routes = new();
     private readonly TimeSpan _ageMax = AgeMaxOf(settings, view);
     private readonly SeriesFilter? _filter = settings.SeriesLimiters.TryGetValue(view.Endpoint, out var limiter)
         ? new SeriesFilter(destination, limiter, view.Endpoint) : null;
 
+    // With routes, the metrics of each builder. An endpoint gets no metadata of metrics that its route excludes.
+    private readonly Dictionary<BuilderKey, MetricNames> _metrics = [];
     private int _tenantsVersion;
 
     // The final labels and the builder index of each sample of the current batch. The arrays are rented, because each
@@ -32,7 +32,13 @@ internal sealed class ViewRoutes(
     private LabelSet[] _series = [];
     private int[] _targets = [];
 
-    /// <summary>One builder for each tenant and partition of the source. A target is an index in this list.</summary>
+    public RouteSet RouteSet { get; init; } = RouteSet.None;
+
+    /// <inheritdoc cref="EndpointView.IsCopy"/>
+    public bool IsCopy => view.IsCopy;
+
+    /// <summary>One builder for each tenant, choice of endpoints and partition of the source. A target is an index in
+    /// this list.</summary>
     public List<LaneBuilder> Builders { get; } = [];
 
     /// <summary>Gives each sample of the batch its final labels and its target, until <see cref="EndBatch"/>.</summary>
@@ -52,9 +58,17 @@ internal sealed class ViewRoutes(
         var keptFrom = _ageMax > TimeSpan.Zero
             ? (destination.Time.GetUtcNow() - _ageMax).ToUnixTimeMilliseconds() : long.MinValue;
         var samples = batch.Samples;
+        var hasOwnRoute = !RouteSet.IsEmpty && view.Endpoint.Length > 0;
         for (var i = 0; i < samples.Length; i++)
         {
             ref readonly var sample = ref samples[i];
+            if (hasOwnRoute && Find(sample.Labels).Target == Elsewhere)
+            {
+                _targets[i] = Dropped;
+                if (SampleNumber.IsStale(sample.Value)) _routes.NoteEnded();
+                continue;
+            }
+
             if ((sample.IsHistogram && !view.View.HasHistograms) || (sample.IsExemplar && !view.View.HasExemplars))
             {
                 _targets[i] = Dropped;
@@ -69,7 +83,7 @@ internal sealed class ViewRoutes(
                 continue;
             }
 
-            if (!_routes.TryGet(sample.Labels, out var route)) route = Add(sample.Labels);
+            var route = Find(sample.Labels);
             (_series[i], _targets[i]) = (route.Series, route.Target);
             if (route.Target == Dropped) unwanted++;
             if (route.IsTenantRefused) refused++;
@@ -100,6 +114,7 @@ internal sealed class ViewRoutes(
     {
         destination.SampleMetrics.Series.Add(-(long)_routes.Count);
         _routes.Clear();
+        _metrics.Clear();
     }
 
     /// <summary>Encodes the next part of one target's samples. Each part retains the batch's checkpoint. Returns null
@@ -111,7 +126,12 @@ internal sealed class ViewRoutes(
         if (SampleEncoder.TryEncode(samples, view.View.HasExemplars, countMax, ref next) is not { } part) return null;
         var metadata = _filter is null ? batch.Metadata : _filter.GetMetadata(batch);
         if (view.View.MetadataInterval is { } interval && !metadata.IsEmpty)
-            Builders[target].Metadata.AddTo(part, metadata, interval);
+        {
+            var builder = Builders[target];
+            var names = RouteSet.IsEmpty ? null : _metrics.GetValueOrDefault(builder.Key) ?? new MetricNames();
+            builder.Metadata.AddTo(part, metadata, interval, names);
+        }
+
         batch.Checkpoint?.Retain();
         part.Checkpoint = batch.Checkpoint;
         part.Losses = batch.Losses;
@@ -136,6 +156,14 @@ internal sealed class ViewRoutes(
         _filter?.SetTargets(Builders.Select(builder => builder.Tenant));
     }
 
+    private Route Find(LabelSet labels) => _routes.TryGet(labels, out var route) ? route : Add(labels);
+
+    private void AddMetric(BuilderKey builder, string name)
+    {
+        if (!_metrics.TryGetValue(builder, out var names)) _metrics[builder] = names = new MetricNames();
+        names.Add(name);
+    }
+
     private Route Add(LabelSet labels)
     {
         if (_routes.Count >= RoutesMax) Forget();
@@ -149,13 +177,27 @@ internal sealed class ViewRoutes(
     {
         var sets = destination.Labels;
         var merged = FinalLabels.Merge(labels, settings.ExternalLabels, sets);
-        var admission = destination.Tenants.Admit(FinalLabels.GetTenant(merged, settings.TenantChoice), settings);
         // Remove only the tenant label. Other labels with "__" must stay, such as __name__ and Mimir's __replica__.
-        var visible = view.View.Rules.Apply(sets.Without(merged, FinalLabels.TenantLabel), sets);
+        var unchanged = sets.Without(merged, FinalLabels.TenantLabel);
+        var visible = view.View.Rules.Apply(unchanged, sets);
+
+        // A host's own rules are not those of the writers' endpoints. Their routes see the labels that the host stores,
+        // so that a backlog which is checked later gets the same endpoints.
+        var isInFleet = destination.FollowsFleet(settings);
+        var choice = RouteSet.Choose(isInFleet ? visible ?? unchanged : unchanged);
+        if (!view.Includes(choice)) return new Route(labels, Elsewhere, IsTenantRefused: false);
+        if (choice is not null && view.Endpoint.Length > 0) choice = RouteSet.GetChoice(view.Endpoint);
+
+        var admission = destination.Tenants.Admit(FinalLabels.GetTenant(merged, settings.TenantChoice), settings);
         if (visible is not { Count: > 0 }) return new Route(labels, Dropped, admission.IsRefused);
         var fragments = new FragmentKey(destination.Id, admission.Tenant, settings.GetPartition(visible));
-        var builder = destination.BuilderOf(
-            new BuilderKey(fragments, source, view.Endpoint) { IsSurplus = admission.IsSurplus });
+        var builder = destination.BuilderOf(new BuilderKey(fragments, source, view.Endpoint)
+        {
+            IsSurplus = admission.IsSurplus,
+            Choice = choice,
+            KeepsEndpoints = view.Endpoint.Length > 0 || (view.View.Rules.Count > 0 && !isInFleet),
+        });
+        if (choice is not null && labels.TryGet(SeriesLabels.Name, out var name)) AddMetric(builder.Key, name);
         var target = Builders.IndexOf(builder);
         if (target < 0)
         {

@@ -33,10 +33,18 @@ internal sealed class CardinalityGuard(string destination, CardinalityOptions op
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Tenant, string Label), LabelValues> _values = [];
     private readonly Dictionary<(string Tenant, string Label), LabelValues> _resentValues = [];
+    private IReadOnlySet<string> _routedLabels = new HashSet<string>();
     private int _version;
     private bool _isFull;
 
     public CardinalityOptions Options => options;
+
+    /// <summary>The labels that routes name. They are counted, but never removed.</summary>
+    public IReadOnlySet<string> RoutedLabels
+    {
+        get => Volatile.Read(ref _routedLabels);
+        set => Volatile.Write(ref _routedLabels, value);
+    }
 
     /// <summary>Changes when a label exceeds its limit, which invalidates earlier results of
     /// <see cref="Apply"/>.</summary>
@@ -107,8 +115,9 @@ internal sealed class CardinalityGuard(string destination, CardinalityOptions op
         return Remove(labels, over, CardinalityAction.Demote, sets);
     }
 
-    private static GuardedStream Remove(LabelSet labels, List<Label> over, CardinalityAction action, LabelSets sets)
+    private GuardedStream Remove(LabelSet labels, List<Label> over, CardinalityAction action, LabelSets sets)
     {
+        over.RemoveAll(label => RoutedLabels.Contains(label.Name));
         if (over.Count == 0 || action == CardinalityAction.Warn) return new GuardedStream(labels, []);
         var left = labels;
         foreach (var label in over) left = sets.Without(left, label.Name);

@@ -25,6 +25,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     where TOptions : class
     where TEndpoint : class, IEndpointOptions
 {
+    private const int NodeNamesMax = 10;
+
     // Writers take some seconds to announce themselves after a start, so a short time without one is not reported.
     private static readonly TimeSpan UndefinedMin = TimeSpan.FromSeconds(5);
 
@@ -36,6 +38,7 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private readonly EndpointHistory _history = new(host.Id, delivery.Positions);
     private readonly EndpointSuccession _succession = new(host.Id, delivery.Positions);
     private readonly List<OpenEndpoint> _endpoints = [];
+    private readonly UnusedRoutes _unusedRoutes = new(host.Time);
     private TOptions? _fleetOptions;
     private Fault? _roleWarning;
     private bool _hasCollected;
@@ -137,7 +140,10 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
                 ?? Open(shared, CreateUrl(all, index), former, tenants.IsSelective);
         }).ToArray();
 
-        var settings = settingsOf([.. endpoints.Select(one => one.Settings)]);
+        var settings = settingsOf([.. endpoints.Select(one => one.Settings)]) with
+        {
+            Routes = EndpointRoutes.Create(all),
+        };
         if (RemembersNames)
         {
             Delivery.Successes.Configure(Id, endpoints.Where(open => open.Settings.Url is not null)
@@ -179,6 +185,21 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
             $"{option} is not supported over RabbitMQ; remove it, or use a fleet of writers (`weir cluster create`)");
     }
 
+    /// <exception cref="ComponentException">An endpoint has a route that this fleet cannot follow.</exception>
+    private protected void CheckRoutes(IReadOnlyList<TEndpoint> endpoints)
+    {
+        if (endpoints.All(endpoint => endpoint.Match is null)) return;
+
+        RejectOverBroker("match");
+        var outdated = writers?.ListNodesWithoutRoutes() ?? [];
+        if (outdated.Count == 0) return;
+
+        var more = outdated.Count > NodeNamesMax ? $" and {outdated.Count - NodeNamesMax} more" : "";
+        throw new ComponentException(
+            $"match needs an upgrade of {string.Join(", ", outdated.Take(NodeNamesMax))}{more}, which cannot follow "
+            + "routes; if a node is gone for good, remove it with `weir cluster forget`");
+    }
+
     /// <summary>Warns about settings that have no effect in this node's role, in the log and in its health.</summary>
     private protected void CheckRole(TOptions options)
     {
@@ -187,7 +208,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         if (IsClusterWriter) LogRoleWarning(RoleWarnings.FindOnWriter(options, collects: true));
     }
 
-    /// <summary>Separates the tenant entries, which can change without restarting the endpoint's writers.</summary>
+    /// <summary>Separates the tenant entries and removes the route. Both can change without restarting the endpoint's
+    /// writers.</summary>
     private protected virtual (TEndpoint Shared, EndpointTenantOptions Tenants) SplitTenants(TEndpoint endpoint) =>
         (endpoint, EndpointTenantOptions.None);
 
@@ -253,7 +275,18 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         foreach (var label in Delivery.Cardinality.Where(IsExploding))
             yield return DestinationFaults.HighCardinality.Create(label.Label).With("limit", label.ValuesMax);
         foreach (var fault in FindGuardFaults()) yield return fault;
+        foreach (var fault in FindUnusedRoutes()) yield return fault;
         yield return FindRoleWarning();
+    }
+
+    private List<Fault> FindUnusedRoutes()
+    {
+        var settings = Delivery.Destinations.FirstOrDefault(destination => destination.Id == Id).Settings;
+        if (settings is null || (IsInCluster && !IsClusterWriter)) return [];
+
+        return _unusedRoutes.Review(settings, endpoint => IsClusterWriter
+            ? writers!.FindBacklog(Id, endpoint)
+            : Lanes.Where(lane => lane.Lane.Endpoint == endpoint).Max(lane => (bool?)(lane.BacklogFragments > 0)));
     }
 
     private IEnumerable<Fault> FindUnverified()

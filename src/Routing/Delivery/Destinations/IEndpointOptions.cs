@@ -13,6 +13,13 @@ public interface IEndpointOptions
     /// <summary>Tenant of entries that have none; "" for none.</summary>
     string TenantId { get; }
 
+    /// <summary>Label selector, such as <c>{kind="audit"}</c>. The endpoint gets only the streams or series that it
+    /// selects, by their labels with <c>external_labels</c>. In a fleet, set it on the writers.</summary>
+    string? Match => null;
+
+    /// <summary>Whether the endpoint gets only what no <c>match</c> of the component selects.</summary>
+    bool Unmatched => false;
+
     /// <summary>Whether Weir checks that successful responses come from a real receiver, and not from a site that
     /// accepts anything.</summary>
     bool VerifyReceiver => true;

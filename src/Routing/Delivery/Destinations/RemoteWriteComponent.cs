@@ -70,6 +70,7 @@ public sealed class RemoteWriteComponent(
         }
 
         if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");
+        CheckRoutes(options.Endpoints);
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
         // The series guard reserves room for targets that it has not seen a scrape of. Mark all targets as unscraped
@@ -99,7 +100,7 @@ public sealed class RemoteWriteComponent(
 
     private protected override (RemoteWriteEndpointOptions Shared, EndpointTenantOptions Tenants) SplitTenants(
         RemoteWriteEndpointOptions endpoint) =>
-        (endpoint with { Tenants = EndpointTenantOptions.None }, endpoint.Tenants);
+        (endpoint with { Tenants = EndpointTenantOptions.None, Match = null, Unmatched = false }, endpoint.Tenants);
 
     private protected override (LazyClient<IPushClient>?, LazyClient<ILogQuery>?) CreateClients(
         RemoteWriteEndpointOptions endpoint, TenantOptions tenant) => (

@@ -50,6 +50,7 @@ public sealed record RemoteWriteOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         TenantOptions.CheckId("tenant_id", TenantId, problems);
+        EndpointRoutes.CheckCoverage(Endpoints, problems);
         foreach (var endpoint in Endpoints.Where(one => one.Tenants.IsSelective || TenantLabel + TenantId != ""))
             TenantCredentialOptions.CheckTenantHeader(endpoint.Http, problems);
         var names = new HashSet<string>(StringComparer.Ordinal);
@@ -88,6 +89,14 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     /// <inheritdoc/>
     [Argument("name")]
     public string Name { get; init; } = "";
+
+    /// <inheritdoc/>
+    [Argument("match")]
+    public string? Match { get; init; }
+
+    /// <inheritdoc/>
+    [Argument("unmatched")]
+    public bool Unmatched { get; init; }
 
     /// <summary>Headers of each push. <c>X-Scope-OrgID</c> sets the tenant.</summary>
     [Argument("headers")]
@@ -181,6 +190,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
+        EndpointRoutes.Check(this, hasSamples: true, problems);
         EndpointName.Check(this, problems, "http://prometheus:9090/api/v1/write");
         if (ProtobufMessage is not (Version1 or Version2))
             problems.Add("protobuf_message", $"\"{ProtobufMessage}\" is not a remote write message type",

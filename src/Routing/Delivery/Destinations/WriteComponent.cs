@@ -24,6 +24,7 @@ public sealed class WriteComponent(
     protected override async ValueTask ApplyAsync(WriteOptions options, CancellationToken cancel)
     {
         if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");
+        CheckRoutes(options.Endpoints);
         var named = Twins.Name(
             options.Endpoints, one => (one.Headers, one.Http), (one, name) => one with { Name = name });
         await ApplyAsync(named, endpoints => SettingsOf(options, endpoints));
@@ -40,7 +41,7 @@ public sealed class WriteComponent(
 
     private protected override (EndpointOptions Shared, EndpointTenantOptions Tenants) SplitTenants(
         EndpointOptions endpoint) =>
-        (endpoint with { Tenants = EndpointTenantOptions.None }, endpoint.Tenants);
+        (endpoint with { Tenants = EndpointTenantOptions.None, Match = null, Unmatched = false }, endpoint.Tenants);
 
     private protected override (LazyClient<IPushClient>?, LazyClient<ILogQuery>?) CreateClients(
         EndpointOptions endpoint, TenantOptions tenant)

@@ -54,6 +54,7 @@ public sealed record WriteOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         TenantOptions.CheckId("tenant_id", TenantId, problems);
+        EndpointRoutes.CheckCoverage(Endpoints, problems);
         foreach (var endpoint in Endpoints.Where(one => one.Tenants.IsSelective || TenantLabel + TenantId != ""))
             TenantCredentialOptions.CheckTenantHeader(endpoint.Http, problems);
         for (var i = 0; i < Endpoints.Count; i++)
@@ -89,6 +90,14 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     /// <inheritdoc/>
     [Argument("name")]
     public string Name { get; init; } = "";
+
+    /// <inheritdoc/>
+    [Argument("match")]
+    public string? Match { get; init; }
+
+    /// <inheritdoc/>
+    [Argument("unmatched")]
+    public bool Unmatched { get; init; }
 
     /// <summary>Headers of each push.</summary>
     [Argument("headers")]
@@ -181,6 +190,7 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
+        EndpointRoutes.Check(this, hasSamples: false, problems);
         EndpointName.Check(this, problems, "http://loki:3100/loki/api/v1/push");
         if (HttpAddress.TryParse(Url, out _, out _)
             && Reconcile is { Enabled: ReconcileMode.Always, Url.Length: 0 } && LookupAddress.Of(this) is null)

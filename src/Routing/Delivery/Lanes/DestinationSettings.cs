@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Balancing;
 using Weir.Routing.Delivery.Cardinality;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Delivery.Successes;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Telemetry;
@@ -119,6 +120,10 @@ public sealed record DestinationSettings
 
     /// <summary>Maps the name of a replaced endpoint to the name of the endpoint that inherits its backlog.</summary>
     internal IReadOnlyDictionary<string, string> Successors { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The routes of the <see cref="Endpoints"/>. In a fleet, data follows the writers' routes
+    /// instead.</summary>
+    internal RouteSet Routes { get; init; } = RouteSet.None;
 
     internal TenantChoice TenantChoice { get; init; } = TenantChoice.None;
 

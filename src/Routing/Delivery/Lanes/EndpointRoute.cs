@@ -1,3 +1,4 @@
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
@@ -20,6 +21,15 @@ internal sealed record EndpointRoute(string Name, Func<string, TenantRule> Rules
     /// <summary>Whether an endpoint of the writers gives this tenant to data without one.</summary>
     public Func<string, bool> IsDefaultTenant { get; init; } = _ => false;
 
+    /// <summary>The routes of all endpoints of the destination.</summary>
+    public RouteSet Routes { get; init; } = RouteSet.None;
+
+    /// <summary>False until a writer has told this host whether the endpoint has a route.</summary>
+    public bool IsRouteKnown { get; init; } = true;
+
+    /// <summary>Whether the endpoint's route can exclude a stream.</summary>
+    public bool IsSelective => Routes.GetRule(Name).IsSelective;
+
     /// <summary>Returns the rule for a tenant. An invalid tenant id gets <see cref="TenantRule.Send"/>, so that its
     /// lane turns its data into dead letters.</summary>
     public TenantRule GetRule(string tenant) => TenantChoice.IsSendable(tenant) ? Rules(tenant) : TenantRule.Send;
@@ -40,6 +50,7 @@ internal sealed record EndpointRoute(string Name, Func<string, TenantRule> Rules
         .. settings.Endpoints.Select(one =>
             new EndpointRoute(one.Name, settings.GetTenants(one.Name).GetRule, one.Backlog)
             {
+                Routes = settings.Routes,
                 HasEntry = settings.GetTenants(one.Name).Listed.Contains,
                 Predecessors = [.. settings.Successors.Where(old => old.Value == one.Name).Select(old => old.Key)],
             }),

@@ -26,6 +26,14 @@ public abstract record FragmentRoute
     /// this lane is forwarded.</summary>
     internal virtual IReadOnlyList<string> FormerNamesOf(LaneKey lane) => [];
 
+    /// <summary>Whether the whole backlog of a destination was checked against the fleet's routes.</summary>
+    internal virtual bool IsChecked(string destination) => false;
+
+    /// <summary>Sets the result of <see cref="IsChecked"/>.</summary>
+    internal virtual void SetChecked(string destination, bool isChecked)
+    {
+    }
+
     internal virtual bool Forwards(LaneKey lane) => lane.Endpoint == Placeholder;
 
     /// <summary>Asks the fleet to look up lines of a lane for which <see cref="Forwards"/> is true.</summary>

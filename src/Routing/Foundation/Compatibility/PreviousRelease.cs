@@ -20,6 +20,11 @@ internal static class PreviousRelease
     public static bool IsNewerThan(string version) =>
         Version.TryParse(version.Split('+', '-')[0], out var number) && number < VersionMin;
 
+    /// <summary>Whether a node ignores the routes of endpoints. A record that the previous release has stored has no
+    /// version.</summary>
+    public static bool LacksRoutes(string version) =>
+        !Version.TryParse(version.Split('+', '-')[0], out var number) || number < new Version(0, 13, 0);
+
     public static void AddFlags(NodeState state)
     {
         state.AppliesPolicies = true;

@@ -42,6 +42,13 @@ internal static class DestinationFaults
         Remedy = "add an endpoint, or remove it from {own_receivers}",
     };
 
+    public static readonly FaultKind RouteUnused = new("destination.route_unused", FaultLevel.Note)
+    {
+        Meaning = "The `match` of an endpoint has selected nothing for an hour.",
+        Cause = "the route {match} of the endpoint {subject} has matched nothing for an hour",
+        Remedy = "if you expect data there, compare the selector with the labels of the data",
+    };
+
     public static readonly FaultKind TenantsFileUnusable = new("destination.tenants_file_unusable", FaultLevel.Error)
     {
         Meaning = "`tenants_file` is unreadable or invalid, and has never been loaded.",

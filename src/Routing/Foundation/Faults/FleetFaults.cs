@@ -188,9 +188,10 @@ internal static class FleetFaults
 
     public static readonly FaultKind EndpointsDiffer = new("fleet.endpoints_differ", FaultLevel.Error)
     {
-        Meaning = "Two writers have different endpoints, tenants or backlog limits.",
-        Cause = "the writer {subject} has [[{policy:if}different tenants or a different backlog limit for ]]the "
-            + "endpoint {endpoint} in {destination}[[{lacking:if}, but this one does not]]",
+        Meaning = "Two writers have different endpoints, routes, tenants or backlog limits.",
+        Cause = "the writer {subject} has [[{policy:if}different tenants or a different backlog limit for ]]"
+            + "[[{route:if}a different route for ]]the endpoint {endpoint} in {destination}"
+            + "[[{lacking:if}, but this one does not]][[{route:if}, so hosts keep the route that they have]]",
         Remedy = "give all writers the same endpoints[[, and start that one, or if it is gone for good: `weir cluster "
             + "forget {stopped_id}`]]",
         Runbook = "WeirWriterRefusesHosts",

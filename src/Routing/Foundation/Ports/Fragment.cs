@@ -58,6 +58,20 @@ public class Fragment(
     /// <c>other_tenants</c> change while the fragment is stored, it is held, skipped or sent accordingly.</summary>
     internal IReadOnlyList<string> UnlistedAt { get; set; } = [];
 
+    /// <summary>Identifies the routes that chose <see cref="Endpoints"/>; "" if there were none. Not stored in the
+    /// spool.</summary>
+    internal string RoutedBy { get; set; } = "";
+
+    /// <summary>Whether the samples were relabeled for their endpoints, so that routes cannot be evaluated again. Not
+    /// stored in the spool.</summary>
+    internal bool KeepsEndpoints { get; set; }
+
+    /// <summary>The entries of the endpoints that get only some; null if all endpoints get the whole fragment. Set only
+    /// for the commit that stores the fragment.</summary>
+    internal IReadOnlyDictionary<string, EntrySlice>? Slices { get; set; }
+
+    internal EntrySlice Whole => EntrySlice.CreateWhole(facts.Entries, facts.LineBytes);
+
     /// <summary>The id of a fragment with the same entries under another tenant, or 0. The commit deletes that fragment
     /// for all its endpoints, and moves its counts to this fragment's tenant.</summary>
     internal long ReplacedId { get; init; }
@@ -87,6 +101,8 @@ public class Fragment(
     /// <summary>The array behind the body, when it is rented from the shared pool. The last
     /// release returns it.</summary>
     public byte[]? Rented { private get; set; }
+
+    internal EntrySlice GetSlice(string endpoint) => Slices?.GetValueOrDefault(endpoint, Whole) ?? Whole;
 
     public void Retain()
     {

@@ -27,7 +27,8 @@ public readonly record struct LaneKey(string Destination, string Endpoint, strin
     /// endpoints.</summary>
     internal const string Writers = "@writers";
 
-    /// <summary>The endpoint of fragments whose tenant every endpoint skips.</summary>
+    /// <summary>The endpoint of entries that no endpoint accepts, because those on their route skip the
+    /// tenant.</summary>
     internal const string Unrouted = "@unrouted";
 
     /// <summary>A destination has at most 1,024 partitions.</summary>
@@ -263,6 +264,17 @@ public interface ISpool : IAsyncDisposable
     /// acknowledged.</summary>
     internal ValueTask MoveAsync(LaneKey lane, IReadOnlyList<CopyTarget> targets, CancellationToken cancel) =>
         AssignAsync(lane, [.. targets.Where(one => !one.IsSkipped).Select(one => one.Endpoint)], cancel);
+
+    /// <summary>Like <see cref="ReadAsync"/>, but also returns the entries that are not in the lane's
+    /// <see cref="EntrySlice"/> of a fragment.</summary>
+    internal ValueTask<IReadOnlyList<Fragment>> ReadWholeAsync(
+        LaneKey lane, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel);
+
+    /// <summary>Like <see cref="MoveAsync"/> for some fragments of a lane, but gives each target only its share of the
+    /// entries that the lane has.</summary>
+    /// <param name="restTo">The endpoint whose lane keeps the entries that no target takes.</param>
+    internal ValueTask DivideAsync(
+        LaneKey lane, IReadOnlyList<FragmentDivision> divisions, string restTo, CancellationToken cancel);
 
     internal ValueTask<IReadOnlyList<UnlistedCopies>> ListUnlistedAsync(CancellationToken cancel) => new([]);
 

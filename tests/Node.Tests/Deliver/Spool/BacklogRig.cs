@@ -105,13 +105,33 @@ public abstract class BacklogRig : IAsyncLifetime
         await UntilAsync(() => Delivery.Positions.Find(source)?.Offset == number);
     }
 
+    /// <summary>Returns when the lines are stored, from one batch. A line without its digits is its label
+    /// <c>job</c>.</summary>
+    protected async Task SendStreamsAsync(params string[] lines)
+    {
+        var source = new SourceKey("loki.source.file.t", "log");
+        var last = Interlocked.Add(ref _sent, lines.Length);
+        var batch = new LogBatch(256, lines.Length) { Checkpoint = Delivery.Positions.Begin(new(source, last, "")) };
+        batch.Checkpoint.IsAwaited = true;
+        foreach (var (index, line) in lines.Index())
+        {
+            var labels = _labels.Of([new Label("__tenant_id__", "t"), new("job", line.TrimEnd([.. "0123456789"]))]);
+            var timestamp = 1_700_000_000_000_000_000L + last - lines.Length + index;
+            batch.Add(timestamp, labels, Encoding.UTF8.GetBytes(line), 0);
+        }
+
+        using var inlet = Delivery.ReceiverOf(Id).Open();
+        await inlet.SendAsync(batch, default);
+        await UntilAsync(() => Delivery.Positions.Find(source)?.Offset == last);
+    }
+
     /// <summary>Waits until the spool is empty, and checks that the ledger balances.</summary>
     protected async Task<LedgerBalance> SettleAsync()
     {
         await UntilAsync(() => Rig.Spool.Usage.Fragments == 0 && Delivery.Lanes.All(lane => lane.BacklogBytes == 0));
         var rows = (await Rig.Spool.ReadLedgerAsync(DateTimeOffset.UnixEpoch, default)).Rows;
         var total = LedgerView.Sum(LedgerView.Of(rows, LedgerGrouping.Source, "node"));
-        Assert.Equal((_sent, 0, 0), (total.Read.Lines, total.Difference, Rig.Count("copies")));
+        Assert.Equal((_sent, 0, 0), (total.Read.Lines, total.Difference, Rig.Count("copies") + Rig.Count("slices")));
         Assert.Equal(_received.Count, total.Delivered.Lines);
         return total;
     }

@@ -3,6 +3,7 @@ using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Hosts;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Support;
 
@@ -110,6 +111,77 @@ public sealed class DirectoryTests
 
         Assert.Equal(expected, Routes(destination, own is null ? [] : [own]).SingleOrDefault()?.Name);
     }
+
+    [Fact]
+    public async Task A_host_keeps_its_route_while_writers_differ_and_a_new_endpoint_brings_its_own()
+    {
+        await _one.ApplyAsync(WithRoutes("a", "b={app=\"1\"}"));
+        await _other.ApplyAsync(WithRoutes("a", "b={app=\"1\"}"));
+        var known = Learn([]);
+        Assert.Null(_one.Directories.Disagreement);
+
+        await _one.ApplyAsync(WithRoutes("a", "b={app=\"2\"}", "c={app=\"3\"}"));
+
+        Assert.Equal(["", "{app=\"1\"}", "{app=\"3\"}"], Learn(known).Select(entry => entry.Route.Match));
+        Assert.Equal(["", "{app=\"2\"}", "{app=\"3\"}"], Learn([]).Select(entry => entry.Route.Match));
+        Assert.Equal(("fleet.endpoints_differ", "true"),
+            (_one.Directories.Disagreement?.Code, _one.Directories.Disagreement?["route"]));
+
+        await _other.ApplyAsync(WithRoutes("a", "b={app=\"2\"}", "c={app=\"3\"}"));
+
+        Assert.Equal(["", "{app=\"2\"}", "{app=\"3\"}"], Learn(known).Select(entry => entry.Route.Match));
+        Assert.Null(_one.Directories.Disagreement);
+    }
+
+    [Fact]
+    public async Task A_host_applies_no_part_of_a_change_that_would_leave_a_stream_without_an_endpoint()
+    {
+        await _one.ApplyAsync(WithRoutes("a", "b={app=\"1\"}"));
+        var known = Learn([]);
+
+        await _one.ApplyAsync(WithRoutes("a={app=\"2\"}", "b"));
+        await _other.ApplyAsync(WithRoutes("a={app=\"2\"}", "b=unmatched"));
+
+        Assert.Equal(["", "{app=\"1\"}"], Learn(known).Select(entry => entry.Route.Match));
+    }
+
+    [Fact]
+    public async Task A_writer_that_tells_no_routes_does_not_remove_those_that_a_host_knows()
+    {
+        await _one.ApplyAsync(WithRoutes("a", "b={app=\"1\"}"));
+        var known = Learn([]);
+        var told = known.ConvertAll(entry => new DirectoryEntry(entry) { Route = null });
+
+        Assert.Equal(known, FleetRoutes.Merge(known, told));
+        Assert.All(FleetRoutes.CreateRoutes(FleetRoutes.Merge([], told)), route => Assert.False(route.IsRouteKnown));
+    }
+
+    [Theory]
+    [InlineData("a", false, null)]
+    [InlineData("b", true, null)]
+    [InlineData("b", false, "route_unchecked")]
+    public async Task A_writer_refuses_an_unchecked_offer_for_an_endpoint_with_a_route(
+        string endpoint, bool isChecked, string? reason)
+    {
+        await _one.ApplyAsync(WithRoutes("a", "b={app=\"1\"}"));
+        var proposal = new Proposal { Destination = Id, IsRouteChecked = isChecked };
+
+        var refusal = _one.Intake.FindRefusal(new Caller(), proposal, _one.Intake.FindEndpoint(Id, $"@{endpoint}"));
+
+        Assert.Equal(reason, refusal?.Reason);
+    }
+
+    /// <param name="endpoints">Each is NAME, NAME=SELECTOR or NAME=unmatched.</param>
+    private static DestinationSettings WithRoutes(params string[] endpoints)
+    {
+        var parts = Array.ConvertAll(endpoints, endpoint => endpoint.Split('=', 2));
+        var rules = parts.Select(part => (part[0], part is [_, "unmatched"]
+            ? new RouteRule(null, IsUnmatched: true) : new RouteRule(part.ElementAtOrDefault(1), false)));
+        return Settings([.. parts.Select(part => part[0])]) with { Routes = RouteSet.Create(rules) };
+    }
+
+    private List<DirectoryEntry> Learn(List<DirectoryEntry> known) =>
+        FleetRoutes.Merge(known, _one.Directories.For([]).Endpoints);
 
     private static DestinationSettings Settings(params string[] names) =>
         DeliveryFixture.Settings([.. names.Select(name => DeliveryFixture.Endpoint(new ScriptedPushClient(), name))]);

@@ -1,7 +1,9 @@
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Tests.RabbitMq.Simulation;
 
 namespace Weir.Routing.Tests.Cluster.Offers;
@@ -64,6 +66,9 @@ internal sealed class OfferFleet : IFleetWorld
     public bool IsCalm { get; set; } = true;
 
     public bool HasPoison { get; set; }
+
+    /// <summary>The writers' routes, by the names of their endpoints.</summary>
+    public RouteSet Routes { get; set; } = RouteSet.None;
 
     public IReadOnlyList<DirectoryEntry> Directory =>
     [

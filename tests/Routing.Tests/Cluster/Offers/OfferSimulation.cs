@@ -38,15 +38,22 @@ internal sealed class OfferSimulation
 
     private SimulatedWriter AWriter => _fleet.Writers[_random.Next(_fleet.Writers.Count)];
 
+    /// <summary>Further faults that can happen.</summary>
+    public List<Func<Task>> MoreFaults { get; } = [];
+
+    /// <summary>Runs when the processes have started, before any line is written.</summary>
+    public Action Starting { get; set; } = () => { };
+
     public void Run() => _fleet.Play(LiveAsync, isKnown: false);
 
     private async Task LiveAsync()
     {
+        Starting();
         var faults = _fleet.Hosts.Select(LearnAsync).ToList();
         Func<Task>[] kinds =
         [
             HostRestartsAsync, HostFreezesAsync, WriterIsKilledAsync, WriterFreezesAsync, WriterRestartsAsync,
-            CutAsync, CutAsync, CallsBreakAsync, ViewsDifferAsync, EndpointIsAwayAsync,
+            CutAsync, CutAsync, CallsBreakAsync, ViewsDifferAsync, EndpointIsAwayAsync, .. MoreFaults,
         ];
         for (var steps = 4 + _random.Next(StepsMax); steps > 0; steps--)
         {

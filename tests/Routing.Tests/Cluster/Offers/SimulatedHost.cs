@@ -47,6 +47,9 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
     /// <summary>The label <c>app</c> of a line, by its number; null: it has none.</summary>
     public Func<int, string>? AppOf { get; set; }
 
+    /// <summary>The endpoints that the host follows now.</summary>
+    public IReadOnlyList<DirectoryEntry> Adopted { get; private set; } = [];
+
     public int Lines => _tenants.Count;
 
     /// <summary>All is read, and nothing waits.</summary>
@@ -78,6 +81,7 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
         };
         if (!fleet.HasLeases) _route = _route with { LeaseEnd = _ => TimeSpan.Zero };
         _route.Adopt(_directory);
+        Adopted = _directory;
         Delivery = new NodeDelivery(Spool, _labels, events, fleet.Time, new Random(random.Next()), _route);
         fleet.Run(Process, LiveAsync);
     }
@@ -87,7 +91,11 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
     {
         _directory = directory;
         var (delivery, route) = (Delivery, _route);
-        fleet.Run(Process, async () => await delivery.RerouteAsync(() => route.Adopt(directory), default));
+        fleet.Run(Process, async () => await delivery.RerouteAsync(() =>
+        {
+            route.Adopt(directory);
+            Adopted = directory;
+        }, default));
     }
 
     private async Task LiveAsync()

@@ -12,6 +12,7 @@ namespace Weir.Routing.Tests.Cluster.Offers;
 internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random) : ISlotPlacement, IDetourPeers
 {
     private readonly List<Slot> _placed = [];
+    private EndpointSettings[] _endpoints = [];
 
     public string Id => id;
 
@@ -54,11 +55,16 @@ internal sealed class SimulatedWriter(string id, OfferFleet fleet, Random random
         {
             OwnHost = OwnHost, IsRevoked = fleet.Revoked.Contains,
         };
-        // It has no slot to wait for, so this ends at once.
-        _ = Intake.ApplyAsync(fleet.Destination, new DestinationSettings { Endpoints = fleet.Connect(id) }).AsTask();
+        _endpoints = fleet.Connect(id);
+        FollowRoutes();
         var detours = Intake.Detours;
         fleet.Run(Process, () => detours.RunAsync(this, default));
     }
+
+    /// <summary>Applies the fleet's routes. That closes no slot, so it ends at once.</summary>
+    public void FollowRoutes() => _ = Intake
+        .ApplyAsync(fleet.Destination, new DestinationSettings { Endpoints = _endpoints, Routes = fleet.Routes })
+        .AsTask();
 
     public async Task<DetourAnswer> AskAsync(string address, DetourRequest request, CancellationToken cancel)
     {

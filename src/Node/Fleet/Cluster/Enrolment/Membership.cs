@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Weir.Node.OperatingSystem.Linux;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Node.Fleet.Cluster.Enrolment;
 
@@ -143,7 +144,11 @@ internal sealed class Membership
         stored.Directory = new FleetDirectory
         {
             Writers = { told.Writers.Concat(away) },
-            Endpoints = { told.Endpoints.Concat(known.Endpoints.Where(one => !named.Contains(one.Destination))) },
+            Endpoints =
+            {
+                FleetRoutes.Merge(known.Endpoints, told.Endpoints),
+                known.Endpoints.Where(one => !named.Contains(one.Destination)),
+            },
         };
     });
 
