@@ -143,7 +143,7 @@ public sealed class MemorySpool : ISpool
         return _slices.Remove((fragment.Id, endpoint), out var slice) ? slice : fragment.Whole;
     }
 
-    private void Give(Fragment fragment, LaneKey from, string endpoint, EntrySlice entries)
+    private void Give(Fragment fragment, LaneKey source, string endpoint, EntrySlice entries)
     {
         entries = entries.Except(_delivered.GetValueOrDefault((fragment.Id, endpoint), EntrySlice.None));
         if (entries.IsEmpty) return;
@@ -151,8 +151,8 @@ public sealed class MemorySpool : ISpool
         _fragments[fragment.Id].Owed.Add(endpoint);
         if (!entries.IsWhole) _slices[(fragment.Id, endpoint)] = entries;
         _ledger.Copy(GetPart(fragment, endpoint), 1);
-        var to = from with { Endpoint = endpoint };
-        _begunTo[to] = Math.Max(_begunTo.GetValueOrDefault(to), _begunTo.GetValueOrDefault(from));
+        var to = source with { Endpoint = endpoint };
+        _begunTo[to] = Math.Max(_begunTo.GetValueOrDefault(to), _begunTo.GetValueOrDefault(source));
     }
 
     private Fragment GetPart(Fragment fragment, string endpoint) =>

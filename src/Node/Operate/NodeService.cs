@@ -118,8 +118,9 @@ internal sealed class NodeService(
         var empty = wanted.LooksAtBroker && shards is not null ? await shards.CountEmptyAsync(cancel) : null;
         var own = await spool.ReadLedgerAsync(since, cancel);
         var others = handovers?.Read(since) ?? new HandoverRows(since, [], []);
+        var branches = new ForkBranches(ComponentEdges.List(running()));
         return Answer(new LedgerPart(
-            own.Since > others.Since ? own.Since : others.Since, LedgerView.Of(own.Rows, by, self.Id),
+            own.Since > others.Since ? own.Since : others.Since, LedgerView.Of(own.Rows, by, self.Id, branches.Find),
             LedgerView.Of(others.Rows, by), others.Doubtful, empty, countsSince, writers()));
     }
 

@@ -112,6 +112,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Reads the tenants that the host's token allows; empty for all.</summary>
     internal Func<IReadOnlyCollection<string>> ReadAllowedTenants { get; set; } = () => [];
 
+    internal bool IsInFleet => _context.Cluster is not null;
+
     internal bool UsesBroker => _context.Cluster?.Placeholder == LaneKey.Broker;
 
     internal IReadOnlyList<EndpointRoute> GetWriterRoutes(string id) => _context.Cluster?.GetRoutes(id) ?? [];

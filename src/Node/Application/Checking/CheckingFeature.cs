@@ -8,6 +8,7 @@ using Weir.Node.Fleet.Cluster;
 using Weir.Node.Operate.Configuration;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Delivery;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Application.Checking;
@@ -25,7 +26,7 @@ internal static class CheckingFeature
     /// <param name="reader">The reader with which the node loads its own configuration.</param>
     public static IEnumerable<IAdminRoutes> CreateRoutes(
         NodeSettings settings, ConfigurationReader reader, ConfigurationState state,
-        Func<IReadOnlyList<ComponentState>> running)
+        Func<IReadOnlyList<ComponentState>> running, NodeDelivery delivery)
     {
         var roles = new FleetRoles(settings, state);
         // A managed host runs a revision instead of its local file, so these routes must not read that file.
@@ -37,7 +38,10 @@ internal static class CheckingFeature
             HostNameNote = settings.FindHostNameNote(),
         };
         yield return new XRayRoutes(running, state, reader, () =>
-            settings.Configuration is { } path ? CreateReader().ReadPath(path) : state.InForce!);
+            settings.Configuration is { } path ? CreateReader().ReadPath(path) : state.InForce!)
+        {
+            FindRoutes = delivery.GetWriterRoutes,
+        };
 
         ConfigurationReader CreateReader() => new(settings.Stability, settings.Format, new HostInspection())
         {

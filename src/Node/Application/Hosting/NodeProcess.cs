@@ -312,7 +312,7 @@ internal sealed class NodeProcess(
         {
             ProbeWords = AdminListener.GetProbeWords(settings.Dialect),
         }),
-        .. CheckingFeature.CreateRoutes(settings, reader, state, node.Running),
+        .. CheckingFeature.CreateRoutes(settings, reader, state, node.Running, node.Delivery),
         .. MigrationFeature.CreateRoutes(reader, state, node.Running),
         .. node.Cluster.Routes,
         store is null || !settings.ServesStore ? new StoreOffRoutes() : new StoreRoutes(store, _labels, _time),

@@ -12,6 +12,7 @@ using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Auditing;
+using Weir.Routing.Delivery.Destinations;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Expressions.Filters;
@@ -128,6 +129,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         };
         var doubts = new AuditDoubts(counts.Nodes);
         var periods = delivery.History.GetPeriods();
+        var routed = new RoutedStreams(delivery.Destinations);
         var departed = await CountDepartedAsync(since, cancel);
         var ledger = await new ClusterLedger(cluster)
             .ReadAsync(AuditShortfall.GetEarliestRead(now), LedgerGrouping.Hour, cancel);
@@ -137,6 +139,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             from lane in counts.Hours.GroupBy(key => (key.Destination, key.Tenant))
             from endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems)
             from key in lane
+            where routed.Reaches(key.Destination, key.Labels, endpoint.Name)
             group key by (key.Destination, Endpoint: endpoint, endpoint.ResolveTenant(key.Tenant)) into stored
             select AuditTenantAsync([.. stored], stored.Key.Endpoint));
 

@@ -120,7 +120,9 @@ internal static class LedgerCommand
     private static void PrintDropped(LedgerBalance total, Screen screen)
     {
         var unit = total.Kind == LedgerKind.Samples ? " samples" : "";
-        foreach (var (reason, count) in total.Dropped)
+        foreach (var (destination, reason, count) in total.Branches ?? [])
+            screen.WriteLine($"filtered out of the branch to {destination}, {reason}: {Readable.Count(count)}");
+        foreach (var (reason, count) in total.SeparateBranches().Dropped)
         {
             var how = Losses.IsLoss(reason) ? "before delivery" : "by rules";
             screen.WriteLine($"dropped {how}, {reason}: {Readable.Count(count)}{unit}");

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Weir.Node.Features;
 using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Routing.Delivery.Destinations;
 
 namespace Weir.Node.Operate.LiveTail;
 
@@ -11,5 +12,12 @@ internal sealed class LiveTailFeature : Feature
     public override IEnumerable<Command> CreateCommands() => [TailCommand.Create()];
 
     public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
-        [new LiveTailRoutes(fleet.Cluster, fleet.Time)];
+    [
+        new LiveTailRoutes(fleet.Cluster, fleet.Time)
+        {
+            // A host ignores the endpoints of its own configuration.
+            ReadRoutes = () => fleet.Delivery.IsInFleet && fleet.Directories is null
+                ? null : new RoutedStreams(fleet.Delivery.Destinations),
+        },
+    ];
 }

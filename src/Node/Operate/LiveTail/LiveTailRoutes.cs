@@ -11,10 +11,13 @@ using Weir.Protocol.Loki;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Tailing;
+using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operate.LiveTail;
 
@@ -27,6 +30,9 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
 
     private readonly LabelSets _labelSets = new();
     private readonly EvictableTails _evictable = new();
+
+    /// <summary>Returns this node's routes; null if it does not know the endpoints, as on a host.</summary>
+    public Func<RoutedStreams?> ReadRoutes { get; init; } = () => null;
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/tail", TailAsync);
 
@@ -114,8 +120,8 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             cluster.Members, context.Features.Get<TenantScope>()?.Tenants,
             isLimited: context.Features.Get<TenantScope>() is not null);
         var names = roster.Names;
-        var exceptions = feed.ReadsEntries ? new LiveExceptions() : null;
-        var identities = new LineIdentities();
+        var reader = new Reader(feed.ReadsEntries ? new LiveExceptions() : null, new LineIdentities());
+        var showsRoutes = context.Features.Get<TenantScope>() is null; // the endpoints' names are for operators
         buffer.Write(": lines follow\n\n"u8);
         WriteAbsences(buffer, roster);
         while (true)
@@ -126,7 +132,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
             var piece = await feed.TakeAsync(CommentEvery, time, cancel);
             if (piece is null) buffer.Write(": no lines\n\n"u8);
             else if (piece.Refused.Length == 0 || refused.Add(piece.Node))
-                Write(buffer, piece, names.Of(piece.Node), exceptions, identities);
+                Write(buffer, piece, names.Of(piece.Node), reader with { Routes = showsRoutes ? ReadRoutes() : null });
         }
     }
 
@@ -145,11 +151,9 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         }
     }
 
-    private void Write(
-        ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName, LiveExceptions? exceptions,
-        LineIdentities identities)
+    private void Write(ArrayBufferWriter<byte> buffer, TailPiece piece, string nodeName, Reader reader)
     {
-        for (var i = 0; i < piece.Lines.Count; i++) Add("line", json => Write(json, piece, i, exceptions, identities));
+        for (var i = 0; i < piece.Lines.Count; i++) Add("line", json => Write(json, piece, i, reader));
         if (piece.Lost > 0) Add("lost", json => json.WriteNumber("lines", piece.Lost));
         if (piece.Refused.Length > 0) Add("refused", json => json.WriteString("reason", piece.Refused));
 
@@ -161,10 +165,9 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         });
     }
 
-    /// <param name="exceptions">Null unless the reader wants entries.</param>
-    private void Write(
-        Utf8JsonWriter json, TailPiece piece, int index, LiveExceptions? exceptions, LineIdentities names)
+    private void Write(Utf8JsonWriter json, TailPiece piece, int index, Reader reader)
     {
+        var (exceptions, names) = reader;
         var line = piece.Lines[index];
         json.WriteString("destination", line.Destination);
         json.WriteString("tenant", line.Tenant);
@@ -177,6 +180,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         json.WriteEndObject();
         if (!line.Metadata.IsEmpty) WriteFields(json, line.Metadata.Span);
         var stream = _labelSets.Of([.. labels]);
+        WriteEndpoints(json, reader.Routes?.Choose(line.Destination, stream));
         json.WriteString("service", ServiceName.Of(stream));
         Write(json, names.Get(stream, line.Pod));
         json.WriteString("source", StreamOrigin.GetSource(stream));
@@ -224,6 +228,15 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         if (identity.Host is not null) json.WriteString("host", identity.Host);
     }
 
+    private static void WriteEndpoints(Utf8JsonWriter json, EndpointChoice? choice)
+    {
+        if (choice is null) return;
+
+        json.WriteStartArray("endpoints");
+        foreach (var endpoint in choice.Endpoints) json.WriteStringValue(DisplayUrl.ShowEndpoint(endpoint));
+        json.WriteEndArray();
+    }
+
     private static void WriteEvent(ArrayBufferWriter<byte> buffer, string name, Action<Utf8JsonWriter> write)
     {
         buffer.Write(Encoding.ASCII.GetBytes($"event: {name}\ndata: "));
@@ -235,5 +248,12 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         }
 
         buffer.Write("\n\n"u8);
+    }
+
+    /// <summary>The state with which the lines of one tail are described.</summary>
+    /// <param name="Exceptions">Null unless the reader wants entries.</param>
+    private sealed record Reader(LiveExceptions? Exceptions, LineIdentities Names)
+    {
+        public RoutedStreams? Routes { get; init; }
     }
 }

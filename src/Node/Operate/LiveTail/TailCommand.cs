@@ -46,6 +46,8 @@ internal static class TailCommand
     {
         var labels = line.GetProperty("labels").EnumerateObject()
             .Select(label => $"{label.Name}={label.Value.GetRawText()}");
-        return Readable.Line($"{{{string.Join(", ", labels)}}} {line.GetProperty("line").GetString()}");
+        var route = line.TryGetProperty("endpoints", out var endpoints)
+            ? $"[to {string.Join(", ", endpoints.EnumerateArray())}] " : "";
+        return Readable.Line($"{route}{{{string.Join(", ", labels)}}} {line.GetProperty("line").GetString()}");
     }
 }

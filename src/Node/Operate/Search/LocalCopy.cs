@@ -120,7 +120,10 @@ internal sealed class LocalCopy : IAsyncDisposable
         var rented = ArrayPool<byte>.Shared.Rent(fragment.Body.Length);
         fragment.Body.CopyTo(rented);
         Interlocked.Add(ref _waitingBytes, rented.Length);
-        _waiting.Writer.TryWrite(new Piece(fragment.Key, fragment.Facts, new(rented, 0, fragment.Body.Length)));
+        _waiting.Writer.TryWrite(new Piece(fragment.Key, fragment.Facts, new(rented, 0, fragment.Body.Length))
+        {
+            RoutedTo = fragment.RoutedBy.Length > 0 && !_delivery!.IsInFleet ? fragment.Endpoints : null,
+        });
     }
 
     private async Task CopyAsync()
@@ -169,7 +172,7 @@ internal sealed class LocalCopy : IAsyncDisposable
     {
         var (destination, tenant, _) = piece.Key;
         var destinations = _delivery!.Destinations.Where(one => LogFragments.HasLines(one.Id)).ToList();
-        if (LeadsToStore(destination)) return;
+        if (LeadsToStore(destination, piece.RoutedTo)) return;
         tenant = LogFragments.TenantOf(_delivery, destination, tenant);
         var body = LogFragments.ToPush(destination, piece.Body, piece.Facts.TimestampMax, _labelSets);
         if (destinations.Count > 1) body = WithoutSeen(body, tenant);
@@ -177,8 +180,9 @@ internal sealed class LocalCopy : IAsyncDisposable
             _store.Add(tenant.Length > 0 ? tenant : StoreRoutes.DefaultTenant, push);
     }
 
-    private bool LeadsToStore(string destination) => _delivery!.Destinations
-        .Any(one => one.Id == destination && one.Settings.Endpoints.Any(to => _own!.Is(to.Host)));
+    private bool LeadsToStore(string destination, IReadOnlyList<string>? routedTo = null) => _delivery!.Destinations
+        .Any(one => one.Id == destination && one.Settings.Endpoints
+            .Any(to => _own!.Is(to.Host) && routedTo?.Contains(to.Name) != false));
 
     private ReadOnlyMemory<byte> WithoutSeen(ReadOnlyMemory<byte> body, string tenant)
     {
@@ -222,5 +226,9 @@ internal sealed class LocalCopy : IAsyncDisposable
 
     private long CountSkipped() => _time.GetElapsedTime(_skippedAt) < SkipShownFor ? _skipped : 0;
 
-    private sealed record Piece(FragmentKey Key, FragmentFacts Facts, ArraySegment<byte> Body);
+    private sealed record Piece(FragmentKey Key, FragmentFacts Facts, ArraySegment<byte> Body)
+    {
+        /// <summary>The endpoints that this node's routes chose; null if it has none.</summary>
+        public IReadOnlyList<string>? RoutedTo { get; init; }
+    }
 }

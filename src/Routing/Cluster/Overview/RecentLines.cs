@@ -21,7 +21,7 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
     private List<LedgerBalance> OfLines =>
         [.. Sources.Where(one => one.Key?.StartsWith("prometheus.", StringComparison.Ordinal) != true)];
 
-    internal LedgerBalance AddUp() => LedgerView.Sum(OfLines) with { Key = null, Node = null };
+    internal LedgerBalance AddUp() => LedgerView.Sum(OfLines).SeparateBranches() with { Key = null, Node = null };
 
     /// <summary>A sentence for when nothing is wrong.</summary>
     /// <param name="isAllDelivered">Whether there is no backlog, in spools or in the broker.</param>
@@ -39,13 +39,17 @@ public sealed record RecentLines(DateTimeOffset Since, DateTimeOffset Until, IRe
     private string DescribeFates(bool isAllDelivered, bool hasUnverified)
     {
         var signals = Signals.Where(one => one.Total.Read.Lines > 0).ToList();
-        var lines = signals.Count > 0 ? signals.ConvertAll(one => one.Total) : OfLines;
+        var lines = signals.Count > 0 ? signals.ConvertAll(one => one.Total)
+            : OfLines.ConvertAll(source => source.SeparateBranches());
         var (read, time) = (lines.Sum(one => one.Read.Lines), Amount.Time(Until - Since));
         var sources = lines.Select(one => one.Key);
         if (read <= 0) return $"Nothing was read in the last {time}, and no problem is known.";
         List<string> fates = [hasUnverified ? "sent" : "delivered"];
         var dropped = lines.SelectMany(one => one.Dropped).ToList();
         if (dropped.Exists(one => !Losses.IsLoss(one.Reason))) fates.Add("dropped by your rules");
+        var branches = lines.SelectMany(one => one.Branches ?? []).Select(drop => drop.Destination).Distinct().ToList();
+        if (branches.Count > 0)
+            fates.Add(branches is [var only] ? $"filtered out of the branch to {only}" : "filtered out of a branch");
         // The ledger counts whole hours, so it can still include a loss that is no longer a problem.
         fates.AddRange(dropped.Where(one => Losses.IsLoss(one.Reason)).Concat(lines.SelectMany(one => one.Missed))
             .Select(one => $"dropped as {one.Reason}").Distinct());

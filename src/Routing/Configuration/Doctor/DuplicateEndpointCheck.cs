@@ -17,6 +17,7 @@ internal sealed class DuplicateEndpointCheck : IConfigurationCheck
             {
                 var (url, tenant) = (endpoint.Text("url").TrimEnd('/'), endpoint.Text("tenant_id"));
                 if (url.Length == 0 || endpoint.Text("other_tenants") == "skip") continue;
+                if (endpoint.Gives("match") || endpoint.Gives("unmatched")) continue;
                 BodyView? first = null;
                 foreach (var origin in origins)
                     if (!seen.TryAdd((origin, url, tenant, labels), endpoint))

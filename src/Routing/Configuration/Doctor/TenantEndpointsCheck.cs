@@ -30,7 +30,8 @@ internal sealed class TenantEndpointsCheck : IConfigurationCheck
     }
 
     private static bool SelectsTenants(BodyView endpoint) =>
-        endpoint.Gives("tenants_file") || endpoint.Gives("other_tenants")
+        endpoint.Gives("match") || endpoint.Gives("unmatched")
+        || endpoint.Gives("tenants_file") || endpoint.Gives("other_tenants")
         || endpoint.Blocks.Any(block => block.Name == "tenant");
 
     private static bool SetsTenants(ComponentView write) => write.Upstream().SelectMany(one => one.Body.All).Any(body =>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 
 namespace Weir.Routing.Delivery.Auditing;
 
@@ -15,7 +16,11 @@ internal sealed record EndpointPeriod(EndpointScope Scope, long SinceMs, long Un
 /// <param name="Tenant">One listed tenant of an endpoint that skips unlisted tenants; null if the endpoint receives all
 /// tenants.</param>
 internal readonly record struct EndpointScope(
-    string Destination, string Name, string Host, string TenantId, string? Tenant);
+    string Destination, string Name, string Host, string TenantId, string? Tenant)
+{
+    /// <inheritdoc cref="RouteSet.DescribeSelection"/>
+    public string Route { get; init; } = "";
+}
 
 /// <summary>Records where a node sent lines, and when. An audit needs it to tell a lost line from one that was
 /// delivered under an earlier configuration.</summary>
@@ -32,6 +37,9 @@ internal sealed class DeliveryHistory
     private const int EndedMax = 10_000;
 
     private const string Version = "1";
+
+    /// <summary>Begins the optional last field of a period. No percent-encoded field has this character.</summary>
+    private const string RouteField = " route=";
 
     private readonly Lock _gate = new();
     private List<EndpointPeriod> _periods = [];
@@ -62,7 +70,7 @@ internal sealed class DeliveryHistory
     public void Record(string destination, DestinationSettings settings, DateTimeOffset now)
     {
         if (FragmentKinds.Of(destination) != FragmentKind.LokiPush) return;
-        var added = settings.Endpoints.SelectMany(one => GetScopes(destination, one, settings.GetTenants(one.Name)))
+        var added = settings.Endpoints.SelectMany(one => GetScopes(destination, one, settings))
             .ToHashSet();
         lock (_gate)
         {
@@ -91,16 +99,20 @@ internal sealed class DeliveryHistory
     /// <returns>An empty history if the text is damaged or has an unknown version.</returns>
     public static DeliveryHistory Parse(string text)
     {
-        var rows = text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => line.Split(' ').Select(Uri.UnescapeDataString).ToArray()).ToList();
+        var lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(RouteField));
+        var rows = lines.Select(line => line[0].Split(' ').Select(Uri.UnescapeDataString).ToArray()).ToList();
         if (rows is not [[Version, var recorded, var topology, var since, var earlier], ..]
             || !TryParse(recorded, out var recordedMs) || !TryParse(since, out var topologyMs)) return new();
         var periods = new List<EndpointPeriod>();
-        foreach (var row in rows.Skip(1))
+        foreach (var (row, line) in rows.Zip(lines).Skip(1))
         {
             if (row.Length is not (6 or 7) || !TryParse(row[0], out var sinceMs) || !TryParse(row[1], out var untilMs))
                 return new();
-            periods.Add(new(new(row[2], row[3], row[4], row[5], row.ElementAtOrDefault(6)), sinceMs, untilMs));
+            var scope = new EndpointScope(row[2], row[3], row[4], row[5], row.ElementAtOrDefault(6))
+            {
+                Route = Uri.UnescapeDataString(line.ElementAtOrDefault(1) ?? ""),
+            };
+            periods.Add(new EndpointPeriod(scope, sinceMs, untilMs));
         }
 
         return new DeliveryHistory
@@ -116,14 +128,16 @@ internal sealed class DeliveryHistory
     {
         var header = Join(
             Version, Number(_recordedSinceMs), Topology, Number(TopologySinceMs), HasEarlierLines ? "1" : "0");
-        return header + string.Concat(_periods.Select(one => Join(
+        return header + "\n" + string.Concat(_periods.Select(one => Join(
             Number(one.SinceMs), Number(one.UntilMs), one.Scope.Destination, one.Scope.Name, one.Scope.Host,
-            one.Scope.TenantId, one.Scope.Tenant)));
+            one.Scope.TenantId, one.Scope.Tenant) + FormatRoute(one.Scope.Route) + "\n"));
 
         static string Number(long ms) => ms.ToString(CultureInfo.InvariantCulture);
 
         static string Join(params string?[] fields) =>
-            string.Join(' ', fields.OfType<string>().Select(Uri.EscapeDataString)) + "\n";
+            string.Join(' ', fields.OfType<string>().Select(Uri.EscapeDataString));
+
+        static string FormatRoute(string route) => route.Length > 0 ? RouteField + Uri.EscapeDataString(route) : "";
     }
 
     private void Prune()
@@ -136,9 +150,13 @@ internal sealed class DeliveryHistory
     }
 
     private static IEnumerable<EndpointScope> GetScopes(
-        string destination, EndpointSettings endpoint, TenantRouting routing)
+        string destination, EndpointSettings endpoint, DestinationSettings settings)
     {
-        var all = new EndpointScope(destination, endpoint.Name, endpoint.Host, endpoint.TenantId, null);
+        var all = new EndpointScope(destination, endpoint.Name, endpoint.Host, endpoint.TenantId, null)
+        {
+            Route = settings.Routes.DescribeSelection(endpoint.Name),
+        };
+        var routing = settings.GetTenants(endpoint.Name);
         return routing.Others == TenantRule.Skip ? routing.Listed.Select(id => all with { Tenant = id }) : [all];
     }
 }

@@ -20,6 +20,11 @@ internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, lon
     {
         var candidates = _byTenant[(destination, null)].Concat(_byTenant[(destination, tenant)])
             .Where(one => one.Scope.Host == endpoint.Host).ToList();
+
+        // Under another route, the endpoint may not have got the streams that it gets now.
+        var route = candidates.Find(one => one.UntilMs == EndpointPeriod.Open && one.Scope.Name == endpoint.Name)
+            ?.Scope.Route;
+        candidates.RemoveAll(one => one.Scope.Route.Length > 0 && one.Scope.Route != route);
         var (since, formerTenants) = (EndpointPeriod.Open, new List<FormerTenant>());
         while (FindPrevious() is { } period)
         {
@@ -32,7 +37,7 @@ internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, lon
         var hasChanged = since != EndpointPeriod.Open && _firstMs[destination] < since;
         var replaced = periods.FirstOrDefault(period => hasChanged && period.UntilMs == since
             && period.Scope.Destination == destination && period.Scope.Host != endpoint.Host
-            && (period.Scope.Tenant ?? tenant) == tenant);
+            && (period.Scope.Tenant ?? tenant) == tenant && !HasOnlyChangedRoute(period));
         return new EndpointCoverage(recordedSinceMs, hasChanged ? since : 0, formerTenants)
         {
             StartSpreadMs = startSpreadMs, MovedFrom = replaced?.Scope.Host,
@@ -46,4 +51,7 @@ internal sealed class EndpointPeriods(IReadOnlyList<EndpointPeriod> periods, lon
             ?? candidates.Find(one => one.UntilMs == since && since != EndpointPeriod.Open
                 && one.Scope.TenantId != endpoint.TenantId);
     }
+
+    private bool HasOnlyChangedRoute(EndpointPeriod ended) => periods.Any(
+        next => next.SinceMs == ended.UntilMs && (next.Scope with { Route = ended.Scope.Route }) == ended.Scope);
 }

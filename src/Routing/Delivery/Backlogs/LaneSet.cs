@@ -83,11 +83,6 @@ internal sealed class LaneSet(
         lock (_gate) return [.. _destinations.Keys];
     }
 
-    public List<string> ListDestinations()
-    {
-        lock (_gate) return [.. _destinations.Keys];
-    }
-
     public List<LaneKey> ListAll()
     {
         lock (_gate) return [.. _lanes.Keys];

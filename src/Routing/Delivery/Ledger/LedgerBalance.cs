@@ -23,6 +23,10 @@ public readonly record struct LineVolume(long Lines, long Bytes)
 /// <param name="Reason">The reason, as it appears in metrics.</param>
 public readonly record struct DroppedLines(string Reason, long Lines);
 
+/// <summary>Lines that a rule dropped in one branch of a fork. Another branch may have delivered them.</summary>
+/// <param name="Destination">The destinations to which the branch leads.</param>
+public readonly record struct BranchDrops(string Destination, string Reason, long Lines);
+
 /// <summary>The summed outcomes of lines or samples. The API returns this record unchanged.</summary>
 public sealed record LedgerBalance
 {
@@ -54,6 +58,11 @@ public sealed record LedgerBalance
 
     /// <summary>The dropped lines, sorted by reason.</summary>
     public IReadOnlyList<DroppedLines> Dropped { get; init; } = [];
+
+    /// <summary>The drops in the branches of forks; null if there are none. They are also in <see cref="Dropped"/>,
+    /// except after <see cref="SeparateBranches"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<BranchDrops>? Branches { get; init; }
 
     /// <summary>The reasons in <see cref="Dropped"/> that are losses, because no rule selected the lines.</summary>
     public IReadOnlyList<string> LossReasons => [.. Dropped.Select(drop => drop.Reason).Where(Losses.IsLoss)];
@@ -105,6 +114,7 @@ public sealed record LedgerBalance
         Again = a.Again + b.Again,
         Copies = a.Copies + b.Copies,
         Dropped = Add(a.Dropped, b.Dropped),
+        Branches = Add(a.Branches, b.Branches),
         Missed = Add(a.Missed, b.Missed),
         Waiting = a.Waiting + b.Waiting,
         HandedOver = a.HandedOver + b.HandedOver,
@@ -121,6 +131,14 @@ public sealed record LedgerBalance
     public LedgerBalance As(LedgerGrouping by) => by == LedgerGrouping.Destination
         ? this with { Read = Read + Again, Again = default }
         : this with { Copies = Copies + Again, Again = default };
+
+    /// <summary>Removes the drops in branches from <see cref="Dropped"/>, for totals, in which "dropped" means that a
+    /// line reached no destination.</summary>
+    internal LedgerBalance SeparateBranches()
+    {
+        var rest = Add(Dropped, [.. (Branches ?? []).Select(drop => new DroppedLines(drop.Reason, -drop.Lines))]);
+        return Branches is null ? this : this with { Dropped = [.. rest.Where(drop => drop.Lines > 0)] };
+    }
 
     /// <summary>Computes <see cref="Lost"/> and <see cref="Doubled"/> for the balance of one source, destination,
     /// tenant and hour.</summary>
@@ -161,6 +179,11 @@ public sealed record LedgerBalance
             : [.. a.Concat(b).GroupBy(one => one.Reason, StringComparer.Ordinal)
                 .OrderBy(same => same.Key, StringComparer.Ordinal)
                 .Select(same => new DroppedLines(same.Key, same.Sum(one => one.Lines)))];
+
+    private static IReadOnlyList<BranchDrops>? Add(IReadOnlyList<BranchDrops>? a, IReadOnlyList<BranchDrops>? b) =>
+        a is null || b is null ? a ?? b
+            : [.. a.Concat(b).GroupBy(drop => drop with { Lines = 0 })
+                .Select(same => same.Key with { Lines = same.Sum(drop => drop.Lines) })];
 
     private static LedgerKind KindOf(string destination) =>
         FragmentKinds.Of(destination) == FragmentKind.RemoteWrite ? LedgerKind.Samples : LedgerKind.Lines;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Ledger;
@@ -18,9 +19,13 @@ public static class LedgerView
 {
     /// <param name="node">The id of the node that has the rows.</param>
     /// <returns>A balance for each key and destination.</returns>
-    public static IReadOnlyList<LedgerBalance> Of(IEnumerable<LedgerRow> rows, LedgerGrouping by, string node) => Group(
+    /// <param name="findBranch">Given a source and a component in a branch of a fork, returns where that branch leads.
+    /// Returns null for other components.</param>
+    public static IReadOnlyList<LedgerBalance> Of(
+        IEnumerable<LedgerRow> rows, LedgerGrouping by, string node,
+        Func<string, string, string?>? findBranch = null) => Group(
         rows.GroupBy(row => (row.Hour, row.Note.Source, row.Note.Destination, row.Note.Tenant)).Select(account =>
-            Sum(account.Select(row => LedgerBalance.Of(row.Note))).Checked() with
+            Sum(account.Select(row => Convert(row.Note, findBranch))).Checked() with
             {
                 Key = KeyOf(account.First(), by, node), Hour = account.Key.Hour, Node = node,
             }));
@@ -43,6 +48,15 @@ public static class LedgerView
 
     public static LedgerBalance Sum(IEnumerable<LedgerBalance> balances) =>
         balances.Aggregate((LedgerBalance?)null, (sum, one) => sum is null ? one : sum + one) ?? new LedgerBalance();
+
+    private static LedgerBalance Convert(in LedgerNote note, Func<string, string, string?>? findBranch)
+    {
+        var balance = LedgerBalance.Of(note);
+        var branch = balance.Dropped.Count > 0 ? findBranch?.Invoke(note.Source, note.Destination) : null;
+        if (branch is null) return balance;
+
+        return balance with { Branches = [new BranchDrops(branch, balance.Dropped[0].Reason, note.Lines)] };
+    }
 
     private static string KeyOf(in LedgerRow row, LedgerGrouping by, string node) => by switch
     {

@@ -13,7 +13,10 @@ public sealed record SignalBalance(string Signal, LedgerBalance Total, IReadOnly
     [
         .. rows.GroupBy(GetSignal).OrderBy(same => same.Key, StringComparer.Ordinal).Select(same => new SignalBalance(
             same.Key,
-            LedgerView.Sum(same).As(LedgerGrouping.Source) with { Key = null, Node = null, Destination = null },
+            LedgerView.Sum(same).As(LedgerGrouping.Source).SeparateBranches() with
+            {
+                Key = null, Node = null, Destination = null,
+            },
             [
                 .. same.GroupBy(row => row.Destination ?? "").SelectMany(
                     at => LedgerView.Sum(at).Dropped, (at, drop) => new ComponentDrops(at.Key, drop.Reason, drop.Lines))

@@ -10,4 +10,8 @@ internal sealed class EndpointChoice(RouteSet routes, string[] endpoints)
     public IReadOnlyList<string> Endpoints => endpoints;
 
     public bool Contains(string endpoint) => Array.IndexOf(endpoints, endpoint) >= 0;
+
+    /// <summary>Describes the endpoints by their routes, for a host, which does not know their names.</summary>
+    public IEnumerable<string> DescribeRules() => endpoints.Select(routes.GetRule).Select(rule => rule.IsSelective
+        ? $"the route {rule}" : "an endpoint without a route").Distinct();
 }

@@ -72,8 +72,11 @@ internal sealed class OfferFleet : IFleetWorld
 
     public IReadOnlyList<DirectoryEntry> Directory =>
     [
-        .. Connect("").Select(one =>
-            new DirectoryEntry { Destination = Destination, Name = Hide(Destination, one.Name) }),
+        .. Connect("").Select(one => new DirectoryEntry
+        {
+            Destination = Destination, Name = Hide(Destination, one.Name),
+            Route = FleetRoutes.ToMessage(Routes.GetRule(one.Name)) ?? new EndpointSelector(),
+        }),
     ];
 
     public static string Hide(string destination, string endpoint) =>

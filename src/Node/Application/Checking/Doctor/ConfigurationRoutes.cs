@@ -25,6 +25,9 @@ internal sealed record ConfigurationAnswer(
 {
     /// <summary>Notes about the configuration. They need no action, so <c>weir status</c> omits them.</summary>
     public IReadOnlyList<Problem> Notes { get; } = Notes ?? [];
+
+    /// <summary>The routes that are in force, as sentences.</summary>
+    public IReadOnlyList<string> Routes { get => field ?? []; init; }
 }
 
 /// <summary>Serves <c>/api/v1/configuration</c> for this node. The files on disk are read and checked anew for each
@@ -66,7 +69,10 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
         await AdminServer.JsonAsync(context, new ConfigurationAnswer(
             path ?? Name, state.InForceSince, onDisk.Plans is not null,
             Compare(inForce.Files, onDisk.Files), [.. onDisk.Findings.Select(FindingAnswer.Of)],
-            HostNameNote is null ? [] : [Problem.Create(HostNameNote, "", "host name", "configuration", null)]));
+            HostNameNote is null ? [] : [Problem.Create(HostNameNote, "", "host name", "configuration", null)])
+        {
+            Routes = RouteListing.Describe(inForce),
+        });
     }
 
     private static List<ConfigurationFile> Compare(

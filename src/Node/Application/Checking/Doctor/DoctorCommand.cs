@@ -63,6 +63,7 @@ internal static class DoctorCommand
             };
             var read = await ComponentTrial.RunAsync(reader.ReadPath(name), cancel);
             ValidateCommand.Print(name, read, streams.Output, streams.Error);
+            foreach (var route in RouteListing.Describe(read)) streams.Output.WriteLine(Readable.Line(route));
             if (reader is { Role: null, CheckedRole: not FleetRole.None })
                 streams.Output.WriteLine(RoleOption.DescribeInference(reader.CheckedRole));
             var found = read.Warnings.Count + await PrintNodeFindingsAsync(options, parsed, name, read, cancel);
@@ -150,6 +151,7 @@ internal static class DoctorCommand
         {
             client.Screen.WriteLine(overview.Sentence, Tone.Good);
             client.Screen.WriteLine($"The configuration of {overview.Node}, {configuration.File}, is valid.");
+            PrintRoutes(configuration, client.Screen);
             ProblemText.PrintNotes(overview, client.Screen);
             return ExitCodes.Done;
         }
@@ -161,8 +163,15 @@ internal static class DoctorCommand
             ProblemText.Print(problem, overview.Time, client.Screen);
         }
 
+        if (configuration.Routes.Count > 0) client.Screen.WriteLine();
+        PrintRoutes(configuration, client.Screen);
         ProblemText.PrintNotes(overview, client.Screen);
         return ExitCodes.Failed;
+    }
+
+    private static void PrintRoutes(ConfigurationAnswer configuration, Screen screen)
+    {
+        foreach (var route in configuration.Routes) screen.WriteLine(Readable.Line(route));
     }
 
     private static IEnumerable<Problem> FindInConfiguration(string node, ConfigurationAnswer configuration)

@@ -137,8 +137,8 @@ internal sealed class HostPlanner(
 
         var (components, started) = (running(), Time.GetUtcNow() - sample);
         var sources = components.Where(ReplayGraph.IsLogSource).Select(source => source.Id).ToList();
-        await using var before = new ReplayGraph(components, started, Time);
-        await using var after = new ReplayGraph(components, started, Time);
+        await using var before = new ReplayGraph(components, started, Time) { FindRoutes = FindRoutes };
+        await using var after = new ReplayGraph(components, started, Time) { FindRoutes = FindRoutes };
         string[] errors = [.. await before.LoadAsync(current, cancel), .. await after.LoadAsync(candidate, cancel)];
         if (errors.Length > 0) return new() { Failure = $"the pipeline cannot be evaluated offline: {errors[0]}" };
 

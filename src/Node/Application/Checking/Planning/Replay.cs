@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Delivery.Builders;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Foundation.Sampling;
 using Weir.Routing.Pipeline.Components;
 
@@ -14,10 +15,11 @@ internal sealed record PlannedLine(
 
 /// <summary>An entry as a destination would send it.</summary>
 /// <param name="Index">The index of the sampled line. For a multiline record, the index of its first line.</param>
-/// <param name="Route">The destination's id and the tenant, as in the key of a lane.</param>
+/// <param name="Route">The destination's id and the tenant, as in the key of a lane, and the endpoints that
+/// routes chose.</param>
 internal sealed record ReplayedLine(
     int Index, string Destination, string Tenant, LabelSet Labels, string Metadata, string Text, int Bytes,
-    bool IsError, (string Destination, string Tenant) Route);
+    bool IsError, (string Destination, string Tenant, EndpointChoice? Choice) Route);
 
 /// <summary>The result of one pipeline on a sample.</summary>
 /// <param name="Output">The entries that would be sent, by the index of the sampled line.</param>

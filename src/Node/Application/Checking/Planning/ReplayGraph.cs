@@ -10,6 +10,7 @@ using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Loading;
 using Weir.Routing.Delivery.Destinations;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Sampling;
@@ -54,6 +55,9 @@ internal sealed class ReplayGraph : IAsyncDisposable
 
     /// <summary>The entries that the replay has sent to the destinations.</summary>
     public IReadOnlyList<ReplayedLine> Output => _output;
+
+    /// <summary>Returns the writers' endpoints for a destination. The list is empty outside a fleet.</summary>
+    public Func<string, IReadOnlyList<EndpointRoute>> FindRoutes { get; init; } = _ => [];
 
     public static bool IsLogSource(ComponentState component) =>
         component.Name.StartsWith("loki.source.", StringComparison.Ordinal);
@@ -183,7 +187,10 @@ internal sealed class ReplayGraph : IAsyncDisposable
             return same.Exports;
         return options switch
         {
-            WriteOptions write => new WriteExports { Receiver = new ReplayDestination(host, write, _output) },
+            WriteOptions write => new WriteExports
+            {
+                Receiver = new ReplayDestination(host, write, _output) { Writers = FindRoutes(host.Id) },
+            },
             Bridge => new LokiReceiverExports { Receiver = new ReplayDestination(host, new(), _output) },
             EchoOptions => new EchoExports { Receiver = new ReplayDestination(host, new(), []) },
             LocalFileMatchOptions match => new LocalFileMatchExports

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Weir.Node.Operate.Configuration;
+using Weir.Node.Operate.Monitoring;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Logging;
 using Weir.Protocol.Batches;
@@ -9,6 +10,7 @@ using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Evaluation;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Syntax;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Expressions.LogQl;
@@ -61,6 +63,9 @@ internal sealed record XRayStep(string Stage, double Nanoseconds, string Reason,
 /// <param name="Stages">The text of the stage blocks in the configuration. Null if they come from a module.</param>
 internal sealed record XRayAnswer(XRayEntry Entry, string? Stages, IReadOnlyList<XRayStep> Steps)
 {
+    /// <summary>The destinations with routes that the pipeline forwards the line to directly.</summary>
+    public IReadOnlyList<XRayDestination> Routes { get; init; } = [];
+
     /// <summary>Whether the resulting line is part of a stack trace although no stage joins lines.</summary>
     public bool IsUnjoinedTrace
     {
@@ -84,6 +89,9 @@ internal sealed class XRayRoutes(
 {
     /// <summary>How long a request waits for a line. It is shorter than the timeouts of browsers and proxies.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns the writers' endpoints for a destination. The list is empty outside a fleet.</summary>
+    public Func<string, IReadOnlyList<EndpointRoute>> FindRoutes { get; init; } = _ => [];
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapPost("/api/v1/xray", async context =>
     {
@@ -118,8 +126,8 @@ internal sealed class XRayRoutes(
             var stages = tried is null ? null : ReadStages(tried, isTrusted);
             var entry = request.Entry?.ToEntry() ?? await NextAsync(process, request.Selector, context.RequestAborted);
             var steps = process.Trace(entry, stages, isTrusted);
-            await AdminServer.JsonAsync(
-                context, new XRayAnswer(XRayEntry.Of(entry), text, [.. steps.Select(XRayStep.Of)]));
+            var answer = new XRayAnswer(XRayEntry.Of(entry), text, [.. steps.Select(XRayStep.Of)]);
+            await AdminServer.JsonAsync(context, answer with { Routes = ListRoutes(request.Component, answer) });
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
@@ -135,6 +143,19 @@ internal sealed class XRayRoutes(
         {
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, refused.Message);
         }
+    }
+
+    private List<XRayDestination> ListRoutes(string pipeline, XRayAnswer answer)
+    {
+        var running = components();
+        var entries = answer.Steps.Count == 0 ? [answer.Entry] : answer.Steps[^1].Entries;
+        var receivers = ComponentEdges.List(running).Where(edge => edge.From == pipeline).Select(edge => edge.To);
+        return
+        [
+            .. running.IntersectBy(receivers, component => component.Id)
+                .Select(component => XRayDestination.Find(component, entries, FindRoutes(component.Id)))
+                .OfType<XRayDestination>(),
+        ];
     }
 
     private static async Task<TracedEntry> NextAsync(

@@ -43,6 +43,14 @@ const outcomes = [
   ['difference', 'Unaccounted for', total => Math.abs(total.difference)],
 ];
 
+/**
+ * What rules removed in the branches of a fork. Another branch may have delivered these lines.
+ * @type {(total: { branches?: { destination: string, lines: number }[] }) => typeof outcomes}
+ */
+const branchesOf = ({ branches = [] }) => [...new Set(branches.map(one => one.destination))].map(destination => [
+  'dropped', `Not sent to ${destination}`, () => sum(branches.filter(one => one.destination === destination)),
+]);
+
 /** @type {(counted: Counted | null | undefined) => SignalBalance[]} the signals that were read */
 export const balancesOf = counted => (counted?.signals ?? []).filter(({ total }) => total.read.lines > 0);
 
@@ -77,7 +85,8 @@ function Rules({ drop, details }) {
 /** @param {SignalBalance & { period: string, id: string, details: Details }} props */
 function Outcomes({ signal, total, drops, period, id, details }) {
   const [isOpen, setOpen] = useState(false);
-  const shown = outcomes.map(([kind, text, of]) => ({ kind, text, amount: of(total) })).filter(one => one.amount > 0);
+  const shown = [...outcomes, ...branchesOf(total)].map(([kind, text, of]) => ({ kind, text, amount: of(total) }))
+    .filter(one => one.amount > 0);
   /** @type {[string, (drop: Drop) => unknown, string][]} */
   const columns = [
     ['Reason', drop => html`<b>${drop.reason}</b>`, 'wide'],

@@ -143,7 +143,23 @@ function nameEndpoints({ lanes, members }) {
   return names;
 }
 
-function placesOfLanes(cluster, destination, endpoints) {
+/**
+ * The `match` or `unmatched` of a lane's endpoint, from the nodes that have the endpoint.
+ * @param {{ destination: string, endpoint: string }} lane
+ * @param {{ components: { id: string, arguments?: Record<string, any> }[] }[]} details
+ * @returns {string} '' if it has neither
+ */
+function routeOf(lane, details) {
+  const address = lane.endpoint.split('#')[0];
+  /** @type {{ name?: string, url?: string, match?: string, unmatched?: boolean } | undefined} */
+  const endpoint = details.flatMap(node => node.components)
+    .filter(({ id }) => id.split('/').at(-1) === lane.destination.split('/').at(-1))
+    .flatMap(component => component.arguments?.endpoint ?? [])
+    .find(({ name, url }) => (name ? name === lane.endpoint : url?.includes(address)));
+  return endpoint?.match ?? (endpoint?.unmatched ? 'unmatched' : '');
+}
+
+function placesOfLanes(cluster, destination, endpoints, details) {
   const lanes = new Map();
   for (const lane of cluster.lanes.filter(one => one.destination === destination && isShown(one)))
     lanes.set(lane.id, [...lanes.get(lane.id) ?? [], lane]);
@@ -166,7 +182,8 @@ function placesOfLanes(cluster, destination, endpoints) {
       : lag > 10 || mood === 'wrong' ? `${duration(lag)} behind` : isBlocked ? 'sources blocked' : 'up to date';
     return {
       id, mood, href: href('lanes', id), title: `${destination} ${endpointOf(parts[0])} ${parts[0].tenant}`,
-      label: endpoints.get(id), note: [tenantOf(parts[0]), state].filter(Boolean).join(' · '),
+      label: endpoints.get(id),
+      note: `${[tenantOf(parts[0]), state].filter(Boolean).join(' · ')}\n${routeOf(parts[0], details)}`.trim(),
       share: all > 0 ? Math.max(sent / all, 0.01) : 1 / lanes.size,
     };
   });
@@ -214,7 +231,7 @@ export function riverOf(cluster, details, rates) {
     if (!isEnd(names.get(to))) return add(from, to, signal, value);
     const destination = destinationOf(names.get(to), signal);
     if (!ends.has(destination)) {
-      ends.set(destination, placesOfLanes(cluster, destination, endpoints));
+      ends.set(destination, placesOfLanes(cluster, destination, endpoints, details));
       shards.set(destination, placeOfShards(cluster, destination));
     }
     const queue = shards.get(destination);

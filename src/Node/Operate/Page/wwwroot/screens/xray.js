@@ -126,6 +126,8 @@ function Result({ component, components, result }) {
         <${Step} key=${index} step=${step} before=${befores[index]} stages=${result.stages} />`)}
         ${steps.at(-1)?.entries.length !== 0 && html`<${Later} component=${component} components=${components} />`}
       </ol>
+      ${result.routes.map(({ destination, endpoints }) => html`
+        <p key=${destination} class="routed"><code>${destination}</code> sends it to ${endpoints.join(', ')}.</p>`)}
       <p class="tools"><${Act} run=${() => save(testOf(component, components, result))}>Save as a test<//></p>
     </section>`;
 }
