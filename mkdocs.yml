@@ -69,6 +69,7 @@ nav:
       - Send data:
           - grafana-cloud.md
           - tenants.md
+          - routes.md
           - delivery-guarantees.md
           - backlogs.md
       - reduce-your-bill.md

@@ -22,10 +22,12 @@ public sealed class BrokerTenantTests(BrokerFixture fixture) : SinkTrial
         Assert.Equal(("shop", "Bearer of-shop"), (Assert.Single(Sink.Arrivals).Tenant, Sink.Authorization));
     }
 
-    [Fact]
-    public async Task Skipping_is_rejected_at_load()
+    [Theory]
+    [InlineData("other_tenants = \"skip\"")]
+    [InlineData("match = `{a=\"b\"}`\n}\nendpoint {\nurl = \"http://127.0.0.1:1/push\"")]
+    public async Task Skipping_and_routes_are_rejected_at_load(string setting)
     {
-        await using var node = StartNode("other_tenants = \"skip\"");
+        await using var node = StartNode(setting);
 
         await node.ExitedAsync();
 

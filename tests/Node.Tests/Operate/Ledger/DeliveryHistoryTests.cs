@@ -1,5 +1,6 @@
 using Weir.Routing.Delivery.Auditing;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
@@ -20,6 +21,25 @@ public sealed class DeliveryHistoryTests
     {
         _history.Changed = text => _saved = text;
         _history.SetTopology("standalone", hasEarlierLines: false, At(100));
+    }
+
+    [Fact]
+    public void An_endpoint_is_in_doubt_until_its_route_changed_unless_it_got_everything_before()
+    {
+        _history.Record(Destination, new() { Endpoints = [Eu, Us] }, At(100));
+        _history.Record(Destination, WithRoute("{region=\"eu west\"}"), At(103));
+        Assert.Null(FindDoubt(_history, Eu, "", 100));
+        _history.Record(Destination, WithRoute("{region=\"eu\"}"), At(105));
+        var restarted = DeliveryHistory.Parse(_saved);
+        restarted.Record(Destination, WithRoute("{region=\"eu\"}"), At(110));
+
+        Assert.All([Eu, Us], endpoint => Assert.Contains("only since", FindDoubt(restarted, endpoint, "", 105)));
+        Assert.All([Eu, Us], endpoint => Assert.Null(FindDoubt(restarted, endpoint, "", 106)));
+
+        static DestinationSettings WithRoute(string match) => new()
+        {
+            Endpoints = [Eu, Us], Routes = RouteSet.Create([(Eu.Name, new(match, false)), (Us.Name, new(null, true))]),
+        };
     }
 
     [Fact]
