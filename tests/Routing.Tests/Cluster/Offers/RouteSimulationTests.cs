@@ -49,8 +49,13 @@ public sealed class RouteSimulationTests
     {
         private readonly OfferSimulation _simulation;
         private readonly OfferFleet _fleet;
+        private readonly bool _hasStartedWithoutRoutes;
         private readonly List<Plan> _used = [];
         private readonly Dictionary<string, Plan?> _spooledUnder = []; // by line; null if the host knew no routes
+
+        // An endpoint without a route accepts these lines unchecked. If it gets a route while their push is in doubt,
+        // the host gives them to their new endpoints, and never learns that the first one has them too.
+        private readonly HashSet<string> _storedUnchecked = [];
 
         public Life(int seed)
         {
@@ -65,7 +70,8 @@ public sealed class RouteSimulationTests
                 host.Spool.Committing = transaction => NoteSpooled(host, transaction);
             }
 
-            if (seed % 2 == 0) _simulation.Starting = StartWithoutRoutes;
+            _hasStartedWithoutRoutes = seed % 2 == 0;
+            if (_hasStartedWithoutRoutes) _simulation.Starting = StartWithoutRoutes;
         }
 
         public List<string> Story => _simulation.Story;
@@ -80,8 +86,9 @@ public sealed class RouteSimulationTests
             {
                 var copies = Enumerable.Range(0, host.Lines).Sum(line => AssertRouted(host, line));
                 var total = host.Ledger;
-                Assert.Equal(
-                    (host.Lines, copies, 0, 0), (total.Read.Lines, total.Delivered.Lines, total.Lost, total.Doubled));
+                Assert.Equal((host.Lines, 0, 0), (total.Read.Lines, total.Lost, total.Doubled));
+                var unacknowledged = _storedUnchecked.Count(line => line.StartsWith(host.Id, StringComparison.Ordinal));
+                Assert.InRange(total.Delivered.Lines, Math.Max(host.Lines, copies - unacknowledged), copies);
             }
 
             foreach (var endpoint in _simulation.Endpoints) AssertOnceAndInOrder(endpoint);
@@ -146,7 +153,11 @@ public sealed class RouteSimulationTests
             foreach (var fragment in transaction.Fragments)
             {
                 foreach (var entry in ScriptedPushClient.Decode(fragment.Body.Span, ""))
+                {
                     _spooledUnder[entry.Line] = fragment.Endpoints is [LaneKey.Writers] ? null : plan;
+                    if (plan is null && _hasStartedWithoutRoutes && host == _fleet.Hosts[0])
+                        _storedUnchecked.Add(entry.Line);
+                }
             }
 
             return ValueTask.CompletedTask;
