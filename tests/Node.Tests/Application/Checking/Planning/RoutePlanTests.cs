@@ -1,4 +1,4 @@
-using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Node.OperatingSystem.Logging;
 
 namespace Weir.Node.Tests.Application.Checking.Planning;
 
