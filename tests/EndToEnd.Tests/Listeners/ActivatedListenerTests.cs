@@ -6,7 +6,7 @@ using Weir.Support;
 
 namespace Weir.EndToEnd.Tests.Listeners;
 
-/// <summary>A reload moves sockets that the node has got by socket activation.</summary>
+/// <summary>Sockets that the node has got by socket activation, in a reload and at a stop.</summary>
 public sealed class ActivatedListenerTests : SinkTrial
 {
     /// <summary>Passes a UDP and a TCP socket of one port to a program, as systemd does.</summary>
@@ -15,6 +15,7 @@ public sealed class ActivatedListenerTests : SinkTrial
         sockets = [socket.socket(type=socket.SOCK_DGRAM), socket.socket()]
         for descriptor, bound in enumerate(sockets, 3):
             assert bound.fileno() == descriptor
+            bound.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             bound.bind(("127.0.0.1", int(sys.argv[1])))
             bound.set_inheritable(True)
         sockets[1].listen()
@@ -29,9 +30,7 @@ public sealed class ActivatedListenerTests : SinkTrial
     [Fact]
     public async Task They_pass_to_renamed_sources_and_to_other_kinds()
     {
-        await using var weir = WeirProcess.RunAs(
-            "python3", Folder, "-c", Activate, $"{_port}", WeirProcess.Binary, "run", Write(RenderSyslog("first")),
-            "--storage.path", Data, "--server.http.listen-addr", "127.0.0.1:0");
+        await using var weir = StartActivated();
         using var admin = new HttpClient { BaseAddress = await weir.AddressAsync() };
         await SendSyslogAsync("first");
 
@@ -59,6 +58,35 @@ public sealed class ActivatedListenerTests : SinkTrial
             Sink.Arrivals.Select(arrival => arrival.Line).Order(StringComparer.Ordinal));
         Assert.DoesNotContain("listener.", weir.Log, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_stop_reads_the_message_of_a_sender_that_has_just_connected()
+    {
+        await using var weir = StartActivated();
+        await weir.AddressAsync();
+        using var sender = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await sender.ConnectAsync(IPAddress.Loopback, _port);
+        await SendSyslogAsync("first"); // connections are accepted in order
+
+        var stopping = weir.StopAsync();
+        // On a thread of its own, so that a busy thread pool cannot make it miss the time for senders to finish.
+        await Task.Factory.StartNew(
+            () =>
+            {
+                Assert.Equal(0, sender.Receive(new byte[1]));
+                sender.Send("<14>1 - host app - - - late\n"u8);
+                sender.Shutdown(SocketShutdown.Send);
+            },
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        Assert.Equal(0, await stopping);
+
+        await using var restarted = StartActivated();
+        await Sink.WaitAsync(arrivals => arrivals.Any(arrival => arrival.Line == "late"), Eventually.Patience, "late");
+    }
+
+    private WeirProcess StartActivated() => WeirProcess.RunAs(
+        "python3", Folder, "-c", Activate, $"{_port}", WeirProcess.Binary, "run", Write(RenderSyslog("first")),
+        "--storage.path", Data, "--server.http.listen-addr", "127.0.0.1:0");
 
     private string RenderSyslog(string name) => $$"""
         loki.source.syslog "{{name}}" {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Weir.Node.OperatingSystem.Linux;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Collect.Sources;
@@ -10,11 +11,13 @@ internal sealed class ListenSocket : IDisposable
 {
     private readonly PortTable.Lease _lease;
     private readonly Bound _bound;
+    private readonly SocketType _type;
 
     private ListenSocket(PortTable.Lease lease)
     {
         _lease = lease;
         _bound = (Bound)lease.Socket;
+        _type = _bound.Socket.SocketType;
     }
 
     /// <summary>The socket. Callers must not dispose it, because the next listener may need it.</summary>
@@ -30,8 +33,9 @@ internal sealed class ListenSocket : IDisposable
     /// <inheritdoc cref="PortTable.Lease.Token"/>
     public CancellationToken Token => _lease.Token;
 
-    /// <inheritdoc cref="PortTable.Lease.HasSuccessor"/>
-    public bool HasSuccessor => _lease.HasSuccessor;
+    /// <summary>Whether the port accepts connections after this listener has stopped, because another listener takes it
+    /// over or systemd holds it.</summary>
+    public bool StaysOpen => _lease.HasSuccessor || HandedSockets.OfProcess.Holds(Endpoint, _type);
 
     /// <exception cref="SocketException">The address is in use, or does not belong to this host.</exception>
     /// <exception cref="ComponentException">The port is in use by a socket that systemd holds for a different IP

@@ -64,6 +64,11 @@ internal sealed partial class HandedSockets
         return null;
     }
 
+    /// <summary>Whether systemd holds the socket for this address, so that it stays open when this process
+    /// ends.</summary>
+    public bool Holds(IPEndPoint address, SocketType type) =>
+        _sockets.Exists(socket => socket.Type == type && IsSame(socket.Address, address));
+
     /// <returns>The address of one of systemd's sockets on the same port, which explains why the port is in use; null
     /// if there is none.</returns>
     public IPEndPoint? FindOther(IPEndPoint address, SocketType type) =>

@@ -46,10 +46,14 @@ internal sealed class SenderSocket(Socket socket, TimeProvider time)
 
     public void NoteWaiting() => Interlocked.CompareExchange(ref _silentSince, time.GetTimestamp(), Busy);
 
-    public void EnableKeepAlive()
+    /// <summary>Turns on TCP keep-alive, and makes a close orderly.</summary>
+    public void SetOptions()
     {
         try
         {
+            // A connection that arrived on systemd's socket during a restart can inherit a linger time of 0 from the
+            // previous process. Its close would then be a reset.
+            socket.LingerState = new LingerOption(enable: false, seconds: 0);
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, ProbeSeconds);

@@ -24,7 +24,7 @@ internal sealed class TcpListener(
 
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>When another listener takes the port, senders have this long to finish and connect again.</summary>
+    /// <summary>If the port stays open after a stop, senders have this long to finish and connect again.</summary>
     private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(1);
 
     /// <summary>A failed connection is never restarted, because the sender opens a new one.</summary>
@@ -69,7 +69,7 @@ internal sealed class TcpListener(
         {
             socket.Release();
             var ended = Task.WhenAll(_connections.Select(connection => connection.Serving).Concat(_ending));
-            if (socket.HasSuccessor)
+            if (socket.StaysOpen)
             {
                 await ended.WaitAsync(ReconnectTime, context.Host.Time)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -117,7 +117,7 @@ internal sealed class TcpListener(
         var address = sender.Remote.Address;
         try
         {
-            sender.EnableKeepAlive();
+            sender.SetOptions();
             await using var plain = new PacedSocketStream(accepted, ReadTick.For(context.Host.Time))
             {
                 MayPause = !_hasResettingSender,
@@ -153,7 +153,7 @@ internal sealed class TcpListener(
     {
         try
         {
-            if (socket.HasSuccessor) accepted.Shutdown(SocketShutdown.Send);
+            if (socket.StaysOpen) accepted.Shutdown(SocketShutdown.Send);
         }
         catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
         {

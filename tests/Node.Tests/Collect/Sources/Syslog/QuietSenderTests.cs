@@ -93,7 +93,7 @@ public sealed class QuietSenderTests() : SyslogSourceRig(new ManualTime()), IDis
         using var accepted = await listener.AcceptSocketAsync();
         var sender = new SenderSocket(accepted, Time);
 
-        sender.EnableKeepAlive();
+        sender.SetOptions();
         await client.GetStream().WriteAsync(new byte[1]);
         await Signals.PollAsync("the byte", () => accepted.Available > 0);
         sender.NoteData();
