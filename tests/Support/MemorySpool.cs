@@ -112,9 +112,10 @@ public sealed class MemorySpool : ISpool
         LaneKey lane, long afterId, int fragmentsMax, long bytesMax, CancellationToken cancel) =>
         Read(lane, afterId, fragmentsMax, bytesMax, isWhole: true);
 
-    ValueTask ISpool.DivideAsync(
+    ValueTask<int> ISpool.DivideAsync(
         LaneKey lane, IReadOnlyList<FragmentDivision> divisions, string restTo, CancellationToken cancel)
     {
+        var shared = 0;
         lock (_gate)
         {
             foreach (var (id, shares) in divisions)
@@ -130,10 +131,11 @@ public sealed class MemorySpool : ISpool
 
                 Give(stored.Fragment, lane, restTo, rest);
                 if (stored.Owed.Count == 0) _fragments.Remove(id);
+                if (!own.Except(rest).IsEmpty) shared++;
             }
         }
 
-        return ValueTask.CompletedTask;
+        return new(shared);
     }
 
     private EntrySlice Release(Fragment fragment, string endpoint)

@@ -88,11 +88,12 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
     }
 
     /// <inheritdoc cref="ISpool.DivideAsync"/>
-    public void Divide(
+    /// <returns>Whether a target has taken entries.</returns>
+    public bool Divide(
         in FragmentRow row, string from, IEnumerable<FragmentShare> shares, string restTo, SpoolChange change)
     {
         var own = Release(row, from, change);
-        if (own.IsEmpty) return;
+        if (own.IsEmpty) return false;
 
         var added = default(CopyCount) - own;
         var state = _copies.Get(row.Id, from);
@@ -118,6 +119,7 @@ internal sealed class FragmentTable(SqliteDatabase database, RouteTable routes, 
         }
 
         AddCopies(row, added, change);
+        return !own.Except(rest).IsEmpty;
     }
 
     /// <inheritdoc cref="ISpool.ReviseUnlistedAsync"/>

@@ -119,15 +119,15 @@ public sealed class SqliteSpool : ISpool
             if (_parts.Index.Find(lane) is { } from) rows.Move(from, targets, change);
         }), cancel));
 
-    ValueTask ISpool.DivideAsync(
+    async ValueTask<int> ISpool.DivideAsync(
         LaneKey lane, IReadOnlyList<FragmentDivision> divisions, string restTo, CancellationToken cancel)
     {
         var targets = divisions.SelectMany(division => division.Shares).Select(share => share.Target.Endpoint);
-        return new(Task.Run(() => Reroute(lane, [.. targets.Append(restTo).Distinct()], (rows, change) =>
-        {
-            foreach (var (id, shares) in divisions)
-                if (rows.TryFind(id, out var row)) rows.Divide(row, lane.Endpoint, shares, restTo, change);
-        }), cancel));
+        var shared = 0;
+        await Task.Run(() => Reroute(lane, [.. targets.Append(restTo).Distinct()], (rows, change) =>
+            shared = divisions.Count(division => rows.TryFind(division.FragmentId, out var row)
+                && rows.Divide(row, lane.Endpoint, division.Shares, restTo, change))), cancel);
+        return shared;
     }
 
     ValueTask ISpool.ReviseUnlistedAsync(LaneKey lane, CopyTarget rule, CancellationToken cancel) => new(Task.Run(

@@ -88,8 +88,8 @@ internal sealed class BacklogDivider(ISpool spool, Committer committer)
 
             var divisions = read.Select(fragment => Divide(division, fragment, slices)).ToList();
             foreach (var fragment in read) fragment.Release();
-            await run(() => spool.DivideAsync(division.Lane, divisions, division.RestTo, CancellationToken.None));
-            FragmentsShared += divisions.Count(fragment => fragment.Shares.Count > 0);
+            await run(async () => FragmentsShared +=
+                await spool.DivideAsync(division.Lane, divisions, division.RestTo, CancellationToken.None));
             after = divisions[^1].FragmentId;
             _divided[division.Lane] = (DescribeRules(division), after);
         }

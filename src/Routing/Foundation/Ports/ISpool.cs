@@ -273,7 +273,8 @@ public interface ISpool : IAsyncDisposable
     /// <summary>Like <see cref="MoveAsync"/> for some fragments of a lane, but gives each target only its share of the
     /// entries that the lane has.</summary>
     /// <param name="restTo">The endpoint whose lane keeps the entries that no target takes.</param>
-    internal ValueTask DivideAsync(
+    /// <returns>The number of fragments of which a target has taken entries.</returns>
+    internal ValueTask<int> DivideAsync(
         LaneKey lane, IReadOnlyList<FragmentDivision> divisions, string restTo, CancellationToken cancel);
 
     internal ValueTask<IReadOnlyList<UnlistedCopies>> ListUnlistedAsync(CancellationToken cancel) => new([]);
