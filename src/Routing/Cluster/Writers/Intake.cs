@@ -145,12 +145,15 @@ internal sealed class Intake(
     public Refusal? FindRefusal(Caller host, Proposal proposal, EndpointSettings? endpoint)
     {
         if (IsRevoked(host.Id)) return Refusals.Revoked;
-        if (!proposal.IsRouteChecked && endpoint is not null && HasRoute(proposal.Destination, endpoint))
-            return Refusals.RouteUnchecked;
         var tenant = proposal.Tenant.Length > 0 ? proposal.Tenant : endpoint?.TenantId;
         return tenant is null || host.Tenants.Count == 0 || host.Tenants.Contains(tenant)
             ? null : Refusals.OfTenant(tenant);
     }
+
+    /// <summary>Refuses lines for an endpoint with a route, unless their host has checked them against it.</summary>
+    public Refusal? FindRouteRefusal(Proposal proposal, EndpointSettings? endpoint) =>
+        !proposal.IsRouteChecked && endpoint is not null && HasRoute(proposal.Destination, endpoint)
+            ? Refusals.RouteUnchecked : null;
 
     /// <returns>The address of another writer that owns the slot, or to which its lanes are rerouted. Null if this
     /// writer should serve the slot.</returns>
@@ -251,7 +254,8 @@ internal sealed class Intake(
 
     private bool HasRoute(string destination, EndpointSettings endpoint)
     {
-        lock (_gate) return _destinations[destination].Routes.GetRule(endpoint.Name).IsSelective;
+        lock (_gate)
+            return _destinations.GetValueOrDefault(destination)?.Routes.GetRule(endpoint.Name).IsSelective == true;
     }
 
     private Slot[] OpenSlots()

@@ -101,7 +101,7 @@ internal sealed class OfferCall(
     private async Task<WriterMessage?> AnswerAsync(Proposal proposal)
     {
         _endpoint = intake.FindEndpoint(proposal.Destination, proposal.Endpoint);
-        var refusal = intake.FindRefusal(_host, proposal, _endpoint);
+        var refusal = intake.FindRefusal(_host, proposal, _endpoint) ?? intake.FindRouteRefusal(proposal, _endpoint);
         if (refusal is not null) return Refuse(refusal);
         using var lane = intake.HostLanes.Open(_host.Id, proposal);
         await WaitWithStatusAsync(lane.AwaitTurnAsync);

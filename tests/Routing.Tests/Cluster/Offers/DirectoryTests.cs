@@ -166,7 +166,7 @@ public sealed class DirectoryTests
         await _one.ApplyAsync(WithRoutes("a", "b={app=\"1\"}"));
         var proposal = new Proposal { Destination = Id, IsRouteChecked = isChecked };
 
-        var refusal = _one.Intake.FindRefusal(new Caller(), proposal, _one.Intake.FindEndpoint(Id, $"@{endpoint}"));
+        var refusal = _one.Intake.FindRouteRefusal(proposal, _one.Intake.FindEndpoint(Id, $"@{endpoint}"));
 
         Assert.Equal(reason, refusal?.Reason);
     }
