@@ -137,7 +137,7 @@ internal static partial class YamlCharacters
 
     /// <summary>Matches a line up to a tab in its indentation, or up to an invisible character outside of quotes and
     /// comments.</summary>
-    [GeneratedRegex($@"^ *\t|^(?:[^""'#\n]|""[^""\n]*""|'[^'\n]*')*?{Invisible}", RegexOptions.Multiline)]
+    [GeneratedRegex($@"^ *\t|^(?:(?!: \w)[^""'#\n]|""[^""\n]*""|'[^'\n]*')*?{Invisible}", RegexOptions.Multiline)]
     private static partial Regex InSyntax();
 
     /// <summary>Matches an invisible character as indentation, after the dash of an item or the colon of a key, or
