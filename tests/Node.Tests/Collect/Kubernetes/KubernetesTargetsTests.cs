@@ -11,6 +11,7 @@ public sealed class KubernetesTargetsTests : IAsyncLifetime
 {
     internal const string Pods = "api/v1/pods";
 
+    private const string Slices = "apis/discovery.k8s.io/v1/endpointslices";
     private const string Meta = "__meta_kubernetes_";
 
     private readonly RecordingHost _host = new("discovery.kubernetes.t");
@@ -188,6 +189,62 @@ public sealed class KubernetesTargetsTests : IAsyncLifetime
         Assert.Equal("true", targets[0][Meta + "endpointslice_endpoint_conditions_ready"]);
     }
 
+    [Theory]
+    [InlineData("PreferDualStack", "'IPv4','IPv6'", "10.0.0.1:80")]
+    [InlineData("RequireDualStack", "'IPv6','IPv4'", "[fd00::1]:80")]
+    [InlineData("SingleStack", "'IPv4'", "10.0.0.1:80 [fd00::1]:80")]
+    [InlineData(null, "", "10.0.0.1:80 [fd00::1]:80")]
+    public async Task A_dual_stack_service_gives_only_the_targets_of_its_primary_family(
+        string? policy, string families, string expected)
+    {
+        if (policy is not null)
+        {
+            Put("api/v1/services", $$"""
+                {'metadata':{'name':'pay','namespace':'shop'},
+                'spec':{'ipFamilyPolicy':'{{policy}}','ipFamilies':[{{families}}]} }
+                """);
+        }
+
+        foreach (var (family, address) in new[] { ("IPv4", "10.0.0.1"), ("IPv6", "fd00::1") })
+        {
+            Put(Slices, $$"""
+                {'metadata':{'name':'{{family}}','namespace':'shop','labels':{'kubernetes.io/service-name':'pay'} },
+                'addressType':'{{family}}','ports':[{'port':80}],'endpoints':[{'addresses':['{{address}}']}]}
+                """);
+        }
+
+        await StartAsync(KubernetesRole.EndpointSlice);
+
+        var targets = await TargetsAsync(expected.Split(' ').Length);
+        Assert.Equal(expected.Split(' '), targets.Select(one => one["__address__"]).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task An_endpoint_keeps_its_namespace_and_names_containers_as_in_prometheus()
+    {
+        Put(Pods, """
+            {'metadata':{'name':'p','namespace':'other'},
+            'spec':{'initContainers':[{'name':'sidecar','ports':[{'containerPort':9100}]}],'containers':[
+            {'name':'first','ports':[{'containerPort':80}]},{'name':'last','ports':[{'containerPort':80}]}]},
+            'status':{'podIP':'10.0.0.1','containerStatuses':[{'name':'last','containerID':'containerd://1'}]}}
+            """);
+        Put(Slices, """
+            {'metadata':{'name':'s','namespace':'shop'},'ports':[{'port':80}],'endpoints':[{'addresses':['10.0.0.1'],
+            'deprecatedTopology':{'a/rack':'r1'},'targetRef':{'kind':'Pod','namespace':'other','name':'p'}}]}
+            """);
+        await StartAsync(KubernetesRole.EndpointSlice);
+
+        var targets = await TargetsAsync(2);
+
+        Assert.Equal(
+            ["10.0.0.1:80 shop last false", "10.0.0.1:9100 shop sidecar true"],
+            targets.Select(target => string.Join(' ', target["__address__"], target[Meta + "namespace"],
+                target[Meta + "pod_container_name"], target[Meta + "pod_container_init"])));
+        Assert.Equal("r1", targets[0][Meta + "endpointslice_endpoint_topology_a_rack"]);
+        Assert.Equal("true", targets[0][Meta + "endpointslice_endpoint_topology_present_a_rack"]);
+        Assert.False(targets[0].ContainsKey(Meta + "pod_container_id"));
+    }
+
     [Fact]
     public async Task A_namespace_that_cannot_be_listed_blocks_no_other_and_keeps_its_targets_over_a_reload()
     {
@@ -208,6 +265,8 @@ public sealed class KubernetesTargetsTests : IAsyncLifetime
         KubernetesTargetsOptions Watch(params string[] names) =>
             new() { Role = KubernetesRole.Pod, Client = _cluster.Client, Namespaces = new() { Names = names } };
     }
+
+    private void Put(string resource, string json) => _cluster.Put(resource, json.Replace('\'', '"'));
 
     private async Task<KubernetesTargets> StartAsync(
         KubernetesRole role, Func<KubernetesTargetsOptions, KubernetesTargetsOptions>? change = null)

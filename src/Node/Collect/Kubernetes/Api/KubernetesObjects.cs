@@ -122,8 +122,10 @@ internal sealed record Service : KubernetesObject
     public ServiceSpec? Spec { get; init; }
 }
 
+/// <param name="IpFamilies">The primary family comes first.</param>
 internal sealed record ServiceSpec(
-    string? Type, string? ClusterIp, string? ExternalName, string? LoadBalancerIp, IReadOnlyList<ServicePort>? Ports);
+    string? Type, string? ClusterIp, string? ExternalName, string? LoadBalancerIp, IReadOnlyList<ServicePort>? Ports,
+    string? IpFamilyPolicy, IReadOnlyList<string>? IpFamilies);
 
 internal sealed record ServicePort(string? Name, int Port, string? Protocol);
 

@@ -32,12 +32,13 @@ internal sealed class EndpointTargets(ClusterObjects objects, ObjectTargets rela
                 .Set("endpoint_address_target_name", address.TargetRef?.Name)
                 .Set("endpoint_node_name", address.NodeName).Set("endpoint_hostname", address.Hostname);
             related.AddNode(labels, address.NodeName ?? NodeOf(address.TargetRef));
-            return AddPod(labels, address.TargetRef, port.Port);
+            return AddPod(labels, address.TargetRef, port.Port, port.Protocol);
         }
     }
 
     public IEnumerable<MetaLabels> Of(EndpointSlice slice)
     {
+        if (IsOfSecondFamily(slice)) yield break;
         var common = CommonOf("endpointslice", slice.Metadata, slice.ServiceName())
             .Set("endpointslice_address_type", slice.AddressType);
         foreach (var endpoint in slice.Endpoints ?? [])
@@ -58,13 +59,24 @@ internal sealed class EndpointTargets(ClusterObjects objects, ObjectTargets rela
                 .Set("endpointslice_endpoint_node_name", endpoint.NodeName)
                 .Set("endpointslice_endpoint_zone", endpoint.Zone)
                 .Set("endpointslice_address_target_kind", endpoint.TargetRef?.Kind)
-                .Set("endpointslice_address_target_name", endpoint.TargetRef?.Name);
+                .Set("endpointslice_address_target_name", endpoint.TargetRef?.Name)
+                .SetMap("endpointslice_endpoint_topology", "endpointslice_endpoint_topology_present",
+                    endpoint.DeprecatedTopology);
             related.AddNode(labels, NodeOf(endpoint.TargetRef) ?? endpoint.NodeName);
-            return AddPod(labels, endpoint.TargetRef, port.Port);
+            return AddPod(labels, endpoint.TargetRef, port.Port, protocol: null);
         }
     }
 
     private static string? NodeOf(ObjectReference? reference) => reference?.Kind == "Node" ? reference.Name : null;
+
+    /// <summary>A dual-stack Service lists each pod in a slice for IPv4 and in one for IPv6. Only its primary family
+    /// gives targets, so that no pod is scraped twice.</summary>
+    private bool IsOfSecondFamily(EndpointSlice slice)
+    {
+        var service = objects.Services.Find(slice.Metadata.Namespace, slice.ServiceName())?.Spec;
+        var isDualStack = service?.IpFamilyPolicy is "PreferDualStack" or "RequireDualStack";
+        return isDualStack && service?.IpFamilies is [var primary, ..] && primary != slice.AddressType;
+    }
 
     private MetaLabels CommonOf(string kind, ObjectMetadata about, string? service)
     {
@@ -73,7 +85,8 @@ internal sealed class EndpointTargets(ClusterObjects objects, ObjectTargets rela
         return related.AddNamespace(labels, about.Namespace);
     }
 
-    private MetaLabels AddPod(MetaLabels labels, ObjectReference? reference, int? port)
+    /// <param name="protocol">Replaces the protocol of the container's port, unless it is null.</param>
+    private MetaLabels AddPod(MetaLabels labels, ObjectReference? reference, int? port, string? protocol)
     {
         if (reference?.Kind != "Pod" || objects.Pods.Find(reference.Namespace, reference.Name) is not { } pod)
             return labels;
@@ -81,10 +94,12 @@ internal sealed class EndpointTargets(ClusterObjects objects, ObjectTargets rela
         PodLabels.AddTo(labels, pod);
         if (port is not { } number) return labels;
         known.Ports.Add(number);
-        foreach (var (container, isInit) in PodLabels.ContainersOf(pod))
+        // If several containers declare the port, Prometheus takes the last one, and counts init containers last.
+        foreach (var (container, isInit) in PodLabels.ContainersOf(pod).OrderBy(entry => entry.IsInit).Reverse())
         {
-            if (container.Ports?.FirstOrDefault(one => one.ContainerPort == number) is { } bound)
-                return PodLabels.AddPort(PodLabels.AddContainer(labels, pod, container, isInit), bound);
+            if (container.Ports?.FirstOrDefault(one => one.ContainerPort == number) is not { } bound) continue;
+            PodLabels.AddContainerSpec(labels, container, isInit);
+            return PodLabels.AddPort(labels, bound with { Protocol = protocol ?? bound.Protocol });
         }
 
         return labels;
@@ -93,10 +108,10 @@ internal sealed class EndpointTargets(ClusterObjects objects, ObjectTargets rela
     private IEnumerable<MetaLabels> OtherPorts(MetaLabels common) =>
         from known in _pods.Values
         where !string.IsNullOrEmpty(known.Pod.Status?.PodIp)
-        from container in known.Pod.Spec?.Containers ?? []
-        from port in container.Ports ?? []
+        from entry in PodLabels.ContainersOf(known.Pod)
+        from port in entry.Container.Ports ?? []
         where !known.Ports.Contains(port.ContainerPort)
         select PodLabels.AddPort(
-            PodLabels.AddContainer(PodLabels.AddTo(common.Copy(), known.Pod), known.Pod, container, isInit: false),
+            PodLabels.AddContainerSpec(PodLabels.AddTo(common.Copy(), known.Pod), entry.Container, entry.IsInit),
             port).SetAddress(known.Pod.Status!.PodIp!, port.ContainerPort);
 }

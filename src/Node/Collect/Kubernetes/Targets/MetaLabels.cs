@@ -53,7 +53,8 @@ internal sealed class MetaLabels
     /// <c>pod_label_app</c>.</param>
     public MetaLabels SetObject(string kind, ObjectMetadata about)
     {
-        Set("namespace", about.Namespace);
+        // The namespace is that of the first object. An endpoint can refer to a pod in another namespace.
+        if (!_labels.ContainsKey(Prefix + "namespace")) Set("namespace", about.Namespace);
         Set($"{kind}_name", about.Name);
         return SetMaps(kind, about);
     }
@@ -61,20 +62,22 @@ internal sealed class MetaLabels
     /// <summary>Adds the labels and annotations of an object.</summary>
     public MetaLabels SetMaps(string kind, ObjectMetadata about)
     {
-        SetMap(kind, "label", about.Labels);
-        SetMap(kind, "annotation", about.Annotations);
-        return this;
+        SetMap($"{kind}_label", $"{kind}_labelpresent", about.Labels);
+        return SetMap($"{kind}_annotation", $"{kind}_annotationpresent", about.Annotations);
     }
 
-    private void SetMap(string kind, string what, IReadOnlyDictionary<string, string>? map)
+    /// <summary>Adds two labels for each entry: one with its value, and one that says that it is present.</summary>
+    public MetaLabels SetMap(string values, string present, IReadOnlyDictionary<string, string>? map)
     {
-        if (map is null) return;
+        if (map is null) return this;
         // Sorted, so that the result is deterministic when two names are sanitised to the same label.
         foreach (var (name, value) in map.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
             var clean = ForeignNames.Sanitise(name);
-            _labels[$"{Prefix}{kind}_{what}_{clean}"] = value;
-            _labels[$"{Prefix}{kind}_{what}present_{clean}"] = "true";
+            _labels[$"{Prefix}{values}_{clean}"] = value;
+            _labels[$"{Prefix}{present}_{clean}"] = "true";
         }
+
+        return this;
     }
 }

@@ -24,14 +24,19 @@ internal static class PodLabels
         (pod.Spec?.InitContainers ?? []).Select(one => (one, true))
             .Concat((pod.Spec?.Containers ?? []).Select(one => (one, false)));
 
+    /// <summary>Adds the labels of a container, including its id.</summary>
     public static MetaLabels AddContainer(MetaLabels labels, Pod pod, Container container, bool isInit)
     {
         var states = isInit ? pod.Status?.InitContainerStatuses : pod.Status?.ContainerStatuses;
-        return labels.Set("pod_container_name", container.Name)
-            .Set("pod_container_image", container.Image)
-            .Set("pod_container_id", states?.FirstOrDefault(one => one.Name == container.Name)?.ContainerId)
-            .Set("pod_container_init", isInit);
+        return AddContainerSpec(labels, container, isInit)
+            .Set("pod_container_id", states?.FirstOrDefault(one => one.Name == container.Name)?.ContainerId);
     }
+
+    /// <summary>Adds the labels of a container without its id, which Prometheus omits for endpoints.</summary>
+    public static MetaLabels AddContainerSpec(MetaLabels labels, Container container, bool isInit) => labels
+        .Set("pod_container_name", container.Name)
+        .Set("pod_container_image", container.Image)
+        .Set("pod_container_init", isInit);
 
     public static MetaLabels AddPort(MetaLabels labels, PodPort port) => labels
         .Set("pod_container_port_name", port.Name)
