@@ -96,8 +96,7 @@ public static class Rfc3164
     /// <returns>The error message, or "" for a message without a header, which the RFC allows.</returns>
     private static string FaultOfHead(ReadOnlySpan<byte> rest, long now)
     {
-        if (IsRfc5424Header(rest))
-            return "it has the head of RFC 5424: set syslog_format to rfc5424 if senders use that";
+        if (IsRfc5424Header(rest)) return "it has the head of RFC 5424";
         SyslogMessage ignored = default;
         // Cisco's fields are skipped only if they start with a digit or a colon. A word before a colon is a tag, and a
         // time after it is part of the text.

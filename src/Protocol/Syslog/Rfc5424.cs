@@ -9,10 +9,11 @@ public static class Rfc5424
     private const int VersionDigitsMax = 3;
 
     /// <param name="source">One message without its framing.</param>
-    /// <param name="fault">The error message, or "" on success.</param>
+    /// <param name="fault">The error message, or "". It is also set, although the result is true, if a valid header is
+    /// not followed by valid structured data. The text then has everything after the header.</param>
     /// <param name="hasStructuredData">False if the text comes in place of the structured data, as in Heroku's
     /// messages.</param>
-    /// <returns>False when malformed.</returns>
+    /// <returns>False if the header is malformed.</returns>
     public static bool TryParse(
         ReadOnlySpan<byte> source, out SyslogMessage message, out string fault, bool hasStructuredData = true)
     {
@@ -21,8 +22,7 @@ public static class Rfc5424
         if (at == 0) return Fail("no priority <0> to <191> at the start", out fault);
         message.Priority = priority;
         var rest = source[at..];
-        if (!IsVersion(Field(ref rest)))
-            return Fail("no version after the priority: set syslog_format to rfc3164 if senders use that", out fault);
+        if (!IsVersion(Field(ref rest))) return Fail("no version after the priority", out fault);
         if (!TryReadTimestamp(Field(ref rest), ref message))
             return Fail("the timestamp is no RFC 3339 time", out fault);
         var head = rest;
@@ -41,19 +41,37 @@ public static class Rfc5424
             return true;
         }
 
-        if (rest.IsEmpty) return Fail("it ends before the structured data", out fault);
-        var length = rest[0] == '-' ? 1 : StructuredDataReader.LengthOf(rest);
-        if (length == 0) return Fail("malformed structured data", out fault);
-        if (rest[0] != '-') message.StructuredData = rest[..length];
-        rest = rest[length..];
-        if (!rest.IsEmpty && rest[0] != ' ') return Fail("no space after the structured data", out fault);
-        if (!rest.IsEmpty) rest = rest[1..];
-        message.Text = rest.StartsWith(ByteOrderMark) ? rest[3..] : rest;
-        fault = "";
+        fault = ReadBody(rest, ref message);
+        // If the sender has left out header fields, the first words of its text were read as those.
+        if (fault.Length > 0) message.Text = IsHeaderComplete(message, rest) ? rest : source;
         return true;
     }
 
     private static ReadOnlySpan<byte> ByteOrderMark => [0xef, 0xbb, 0xbf];
+
+    /// <summary>Reads the structured data and the text. The valid elements before a malformed one are kept.</summary>
+    /// <returns>The error message, or "" on success.</returns>
+    private static string ReadBody(ReadOnlySpan<byte> body, scoped ref SyslogMessage message)
+    {
+        if (body.IsEmpty) return "it ends before the structured data";
+        var length = body[0] == '-' ? 1 : StructuredDataReader.LengthOf(body);
+        if (body[0] != '-') message.StructuredData = body[..length];
+        var text = body[length..];
+        if (length == 0 || text.StartsWith("["u8)) return "malformed structured data";
+        if (!text.IsEmpty && text[0] != ' ') return "no space after the structured data";
+        if (!text.IsEmpty) text = text[1..];
+        message.Text = text.StartsWith(ByteOrderMark) ? text[ByteOrderMark.Length..] : text;
+        return "";
+    }
+
+    /// <summary>Whether the last two header fields are evidently a process id and a message id, and not words.
+    /// </summary>
+    private static bool IsHeaderComplete(scoped in SyslogMessage message, scoped ReadOnlySpan<byte> body)
+    {
+        if (body.IsEmpty) return false;
+        var isNumberOrNil = !message.ProcessId.ContainsAnyExceptInRange((byte)'0', (byte)'9');
+        return body[0] == '[' || message.MessageId.IsEmpty || isNumberOrNil;
+    }
 
     /// <summary>Returns the text up to the next space, and skips that space.</summary>
     private static ReadOnlySpan<byte> Field(scoped ref ReadOnlySpan<byte> rest)

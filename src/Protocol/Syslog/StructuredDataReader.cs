@@ -61,15 +61,14 @@ public ref struct StructuredDataReader(ReadOnlySpan<byte> elements)
         return written;
     }
 
-    /// <summary>Returns the length of the structured data elements at the start of the text.</summary>
-    /// <returns>0 if the elements are malformed, or there are none.</returns>
+    /// <summary>Returns the length of the valid structured data elements at the start of the text.</summary>
     internal static int LengthOf(ReadOnlySpan<byte> text)
     {
         var at = 0;
         while (at < text.Length && text[at] == '[')
         {
             var length = ElementLength(text[at..]);
-            if (length == 0) return 0;
+            if (length == 0) break;
             at += length;
         }
 

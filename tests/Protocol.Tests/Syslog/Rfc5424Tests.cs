@@ -37,21 +37,11 @@ public sealed class Rfc5424Tests
     [InlineData("<1234>1 - - - - - -", "no priority")]
     [InlineData("<1a>1 - - - - - -", "no priority")]
     [InlineData("<13", "no priority")]
-    [InlineData("<13>Oct 11 22:14:15 host su: text", "rfc3164")]
+    [InlineData("<13>Oct 11 22:14:15 host su: text", "no version")]
     [InlineData("<13> - - - - - -", "no version")]
     [InlineData("<13>0 - - - - - -", "no version")]
     [InlineData("<13>1 yesterday - - - - -", "timestamp")]
     [InlineData("<13>1 2003-13-11T22:14:15Z - - - - -", "timestamp")]
-    [InlineData("<13>1 - - - - -", "structured data")]
-    [InlineData("<13>1 -", "structured data")]
-    [InlineData("<13>1 - - - - - [] m", "structured data")]
-    [InlineData("<13>1 - - - - - [a b] m", "structured data")]
-    [InlineData("<13>1 - - - - - [a b=c] m", "structured data")]
-    [InlineData("<13>1 - - - - - [a b=\"c] m", "structured data")]
-    [InlineData("<13>1 - - - - - [a b=\"c\" m", "structured data")]
-    [InlineData("<13>1 - - - - - [a b=\"c\\", "structured data")]
-    [InlineData("<13>1 - - - - - text", "structured data")]
-    [InlineData("<13>1 - - - - - -text", "no space")]
     [InlineData("<13>1 - web\n1 - - - - m", "control character")]
     [InlineData("<13>1 - - - - id\t - m", "control character")]
     public void A_malformed_message_is_refused_with_the_reason(string text, string reason)
@@ -93,6 +83,28 @@ public sealed class Rfc5424Tests
         while (reader.Read())
             Assert.True(StructuredDataReader.Unescape(reader.Escaped, new byte[bytes.Length]) <= reader.Escaped.Length);
     });
+
+    [Theory]
+    [InlineData("<13>1 - h a 4 - [action:\"Drop\"; to:\"b\"]", "h|a|4|||[action:\"Drop\"; to:\"b\"]", "malformed")]
+    [InlineData("<13>1 - h a p m [] m", "h|a|p|m||[] m", "malformed")]
+    [InlineData("<13>1 - h - - - [a b] m", "h|||||[a b] m", "malformed")]
+    [InlineData("<13>1 - h - - - [a b=c] m", "h|||||[a b=c] m", "malformed")]
+    [InlineData("<13>1 - h - - - [a b=\"c] m", "h|||||[a b=\"c] m", "malformed")]
+    [InlineData("<13>1 - h - - - [a b=\"c\" m", "h|||||[a b=\"c\" m", "malformed")]
+    [InlineData("<13>1 - h - - - [a b=\"c\\", "h|||||[a b=\"c\\", "malformed")]
+    [InlineData("<13>1 - h - - - [a b=\"c\"][d e] m", "h||||[a b=\"c\"]|[a b=\"c\"][d e] m", "malformed")]
+    [InlineData("<13>1 - h a 4 id text", "h|a|4|id||text", "malformed")]
+    [InlineData("<13>1 - h - - - -text", "h|||||-text", "no space")]
+    [InlineData("<13>1 - h - - - [INFO]text", "h||||[INFO]|[INFO]text", "no space")]
+    [InlineData("<13>1 - h a link is down", "h|a|link|is||<13>1 - h a link is down", "malformed")]
+    [InlineData("<13>1 - h reboot", "h|reboot||||<13>1 - h reboot", "it ends")]
+    public void A_valid_header_is_kept_and_no_text_after_it_is_lost(string text, string expected, string reason)
+    {
+        Assert.True(Rfc5424.TryParse(Encoding.UTF8.GetBytes(text), out var message, out var fault));
+
+        Assert.Equal($"1|5|-|{expected}", Shown(message));
+        Assert.StartsWith(reason, fault, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Parsing_allocates_nothing()

@@ -76,8 +76,9 @@ internal static class ListenerFaults
         Meaning = "Most recent messages of a syslog listener cannot be parsed in its format. They lack the labels "
             + "and the time from their header, and rules that need those may drop them.",
         Cause = "{unparsed} of the last {messages} messages on {subject} cannot be parsed as {format}",
-        Remedy = "set the listener's syslog_format to the senders' format, probably {other}; give senders with "
-            + "different formats a listener each",
+        Remedy = "[[set the listener's syslog_format to the senders' format, {other}]][[{other:unless}correct the "
+            + "senders' format by the reason in the lines' parse_error, or set syslog_format to raw]]; give senders "
+            + "with different formats a listener each",
     };
 
     public static readonly FaultKind OverLimit = new("listener.over_limit", FaultLevel.Error)

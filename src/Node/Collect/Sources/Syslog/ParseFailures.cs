@@ -16,13 +16,18 @@ internal sealed class ParseFailures
     private Counts _current, _previous;
     private long _period;
 
+    /// <summary>Returns the name of the RFC format that a listener with this format does not parse.</summary>
+    public static string NameOther(SyslogFormat format) => format == SyslogFormat.Rfc5424 ? "rfc3164" : "rfc5424";
+
+    /// <param name="ofOtherFormat">How many of the unparsed messages the other format parses.</param>
     /// <param name="now">The current time on a monotonic clock.</param>
-    public void Add(int messages, int unparsed, TimeSpan now)
+    public void Add(int messages, int unparsed, int ofOtherFormat, TimeSpan now)
     {
         lock (_gate)
         {
             Advance(now);
-            _current = new Counts(_current.Messages + messages, _current.Unparsed + unparsed);
+            _current = new Counts(
+                _current.Messages + messages, _current.Unparsed + unparsed, _current.OfOtherFormat + ofOtherFormat);
         }
     }
 
@@ -34,10 +39,11 @@ internal sealed class ParseFailures
             var messages = _current.Messages + _previous.Messages;
             var unparsed = _current.Unparsed + _previous.Unparsed;
             if (unparsed < FailuresMin || unparsed * 2 <= messages) return null;
-            var isModern = listener.Format == SyslogFormat.Rfc5424;
+            var otherHelps = (_current.OfOtherFormat + _previous.OfOtherFormat) * 2 > unparsed;
             return ListenerFaults.FormatMismatch.Create(listener.Address)
                 .With("unparsed", unparsed).With("messages", messages)
-                .With("format", isModern ? "rfc5424" : "rfc3164").With("other", isModern ? "rfc3164" : "rfc5424");
+                .With("format", listener.Format == SyslogFormat.Rfc5424 ? "rfc5424" : "rfc3164")
+                .With("other", otherHelps ? NameOther(listener.Format) : null);
         }
     }
 
@@ -50,5 +56,5 @@ internal sealed class ParseFailures
         _period = period;
     }
 
-    private readonly record struct Counts(long Messages, long Unparsed);
+    private readonly record struct Counts(long Messages, long Unparsed, long OfOtherFormat);
 }

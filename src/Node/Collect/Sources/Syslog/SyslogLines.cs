@@ -67,23 +67,26 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
         var options = _form!.Options;
         var isParsed = TryParse(options, bytes, out var message, out var fault);
         _counts.Messages++;
-        if (!isParsed || fault.Length > 0) _counts.Unparsed++;
+        // A fault of a parsed RFC 5424 message lies after its header.
+        var lacksHeader = !isParsed || (fault.Length > 0 && options.Format == SyslogFormat.Rfc3164);
+        if (lacksHeader) fault = CountUnparsed(options.Format, bytes, fault);
         if (!isParsed)
         {
             TakeMalformed(batch, peer, bytes, fault);
             return;
         }
 
-        if (message.Text.IsEmpty && !(options.AllowEmptyMessage && options.Format == SyslogFormat.Rfc5424))
-            _counts.Empty++;
+        var allowsEmpty = options.AllowEmptyMessage && options.Format == SyslogFormat.Rfc5424;
+        var text = message.Text.IsEmpty && !allowsEmpty ? message.StructuredData : message.Text;
+        if (text.IsEmpty && !allowsEmpty) _counts.Empty++;
         else if (_labels!.Resolve(peer, message, options.Format != SyslogFormat.Raw) is not { } set)
             _counts.Unwanted++;
         else
         {
             var isOwnTime = options.UseIncomingTimestamp && message.HasTimestamp;
             var isWhole = options.UseWholeMessage && options.Format == SyslogFormat.Rfc5424;
-            if (fault.Length > 0) CountMalformed(peer, fault); // only the priority could be parsed
-            AddLine(batch, Unique(isOwnTime ? message.Timestamp : Now), set, isWhole ? bytes : message.Text,
+            if (fault.Length > 0) CountMalformed(peer, fault);
+            AddLine(batch, Unique(isOwnTime ? message.Timestamp : Now), set, isWhole ? bytes : text,
                 fault.Length > 0 ? fault : null);
         }
     }
@@ -120,8 +123,21 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
     {
         var counts = _counts;
         _counts = default;
-        _form?.Failures.Add(counts.Messages, counts.Unparsed, host.Time.GetElapsedTime(0));
+        _form?.Failures.Add(counts.Messages, counts.Unparsed, counts.OfOtherFormat, host.Time.GetElapsedTime(0));
         return counts;
+    }
+
+    /// <summary>Counts a message whose header cannot be parsed.</summary>
+    /// <returns>The error message, which advises the other format if that parses the header.</returns>
+    private string CountUnparsed(SyslogFormat format, ReadOnlySpan<byte> bytes, string fault)
+    {
+        _counts.Unparsed++;
+        var isOfOther = format == SyslogFormat.Rfc5424
+            ? Rfc3164.TryParse(bytes, Now, CiscoParts.All, out var message, out _) && message.HasTimestamp
+            : Rfc5424.TryParse(bytes, out _, out _);
+        if (!isOfOther) return fault;
+        _counts.OfOtherFormat++;
+        return $"{fault}: set syslog_format to {ParseFailures.NameOther(format)} if senders use that";
     }
 
     /// <summary>Adds a message unparsed, with the error in its structured metadata.</summary>
@@ -141,7 +157,7 @@ internal sealed class SyslogLines(IComponentHost host, Func<SyslogForm> current)
     {
         _counts.Malformed++;
         host.Events.Log.Write(LogSeverity.Warn, host.Id,
-            $"a message is malformed: {fault}; it is delivered unparsed, with parse_error",
+            $"a message is malformed: {fault}; it is delivered with parse_error",
             new("listener", _form!.Options.Address), new("sender", Encoding.UTF8.GetString(peer.Address)));
     }
 

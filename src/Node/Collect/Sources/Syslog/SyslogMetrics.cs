@@ -12,6 +12,10 @@ internal record struct MessageCounts
     /// not.</summary>
     public int Messages, Unparsed;
 
+    /// <summary>How many of the <see cref="Unparsed"/> messages have a valid header in the other RFC's format.
+    /// </summary>
+    public int OfOtherFormat;
+
     /// <summary>Malformed messages, which were delivered unparsed.</summary>
     public int Malformed;
 

@@ -101,8 +101,8 @@ public sealed record ListenerOptions : IValidated, IListenerOptions
     [Argument("rfc3164_default_to_current_year")]
     public bool DefaultToCurrentYear { get; init; }
 
-    /// <summary>Whether messages without text become empty lines. Otherwise they are dropped. Applies only to the
-    /// format <c>rfc5424</c>.</summary>
+    /// <summary>Whether messages without text become empty lines. Otherwise their structured data is the line, and
+    /// they are dropped if they have none. Applies only to the format <c>rfc5424</c>.</summary>
     [Argument("rfc5424_allow_empty_msg")]
     public bool AllowEmptyMessage { get; init; }
 

@@ -23,12 +23,27 @@ public sealed class FormatMismatchTests : SyslogSourceRig
         Assert.Equal(isNoted ? ["listener.format_mismatch rfc3164"] : [], notes);
     }
 
+    [Theory]
+    [InlineData("<13>1 yesterday h a - - - text\n", "listener.format_mismatch ")]
+    [InlineData("no priority\n", "listener.format_mismatch ")]
+    [InlineData("<13>1 - h a - - [action:\"Drop\"]\n", null)]
+    public async Task The_other_format_is_not_advised_if_it_does_not_help(string message, string? note)
+    {
+        var port = await StartAsync(Tcp);
+
+        await SendTcpAsync(port, string.Concat(Enumerable.Repeat(message, 6)));
+        await Receiver.LinesAsync(6);
+
+        Assert.Equal(
+            note, Source.ReadProgress().Faults.Select(fault => $"{fault.Code} {fault["other"]}").SingleOrDefault());
+    }
+
     [Fact]
     public void The_note_ends_two_periods_after_the_last_failure()
     {
         var failures = new ParseFailures();
 
-        failures.Add(messages: 10, unparsed: 10, TimeSpan.Zero);
+        failures.Add(messages: 10, unparsed: 10, ofOtherFormat: 0, TimeSpan.Zero);
 
         Assert.NotNull(failures.FindFault(Tcp, ParseFailures.Period));
         Assert.Null(failures.FindFault(Tcp, 2 * ParseFailures.Period));

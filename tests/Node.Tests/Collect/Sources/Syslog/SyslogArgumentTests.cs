@@ -24,6 +24,9 @@ public sealed class SyslogArgumentTests : IAsyncLifetime
     [InlineData("label_structured_data = true", Message, "sd_id_a", "text {copy=b}")]
     [InlineData("use_rfc5424_message = true", Message, "hostname", Message + " {copy=web}")]
     [InlineData("rfc5424_allow_empty_msg = true", "<13>1 - web - - - -", "hostname", " {copy=web}")]
+    [InlineData("rfc5424_allow_empty_msg = true", "<13>1 - web - - - [i a=\"b\"]", "hostname", " {copy=web}")]
+    [InlineData("", "<13>1 - web - - - [i a=\"b\"]", "hostname", "[i a=\"b\"] {copy=web}")]
+    [InlineData("", "<13>1 - web - - - [a:\"b\"; c:\"d\"]", "hostname", "[a:\"b\"; c:\"d\"] {copy=web}")]
     [InlineData("max_message_length = 24", "<13>1 - web - - - - longer", "hostname",
         "<13>1 - web - - - - long {copy=web}")]
     [InlineData(Old, "<13>Jan  2 03:04:05 web app: text", "hostname", "text {copy=web}")]
