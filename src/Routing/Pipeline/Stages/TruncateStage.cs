@@ -46,7 +46,7 @@ public sealed record TruncateRule : IValidated
     public string Suffix { get; init; } = "";
 
     /// <summary>Names of labels, metadata or extracted values to truncate. When it is empty, the rule applies to all
-    /// labels, to all metadata, or to all extracted values whose names a stage mentions.</summary>
+    /// labels, to all metadata, or to all extracted values.</summary>
     [Argument("sources")]
     public IReadOnlyList<string> Sources { get; init; } = [];
 
@@ -316,8 +316,7 @@ internal sealed class MetadataTruncation(TextCut cut, byte[][] names, Metric cou
 }
 
 /// <summary>Truncates extracted strings. Numbers, booleans and nil values are left unchanged.</summary>
-/// <param name="slots">The slots to truncate. Empty for all names that the pipeline mentions, except
-/// <c>truncated</c>.</param>
+/// <param name="slots">The slots to truncate. Empty for all values, except <c>truncated</c>.</param>
 /// <param name="marks">The slot of the extracted value <c>truncated</c>.</param>
 internal sealed class ValueTruncation(TextCut cut, int[] slots, int marks, Metric count)
     : Truncation("extracted", count)
@@ -329,13 +328,23 @@ internal sealed class ValueTruncation(TextCut cut, int[] slots, int marks, Metri
         if (slots.Length > 0) return total;
         for (var slot = 0; slot < batch.Slots.Count; slot++)
             if (slot != marks) total += Cut(batch, entry, slot);
+        for (var cursor = 0; batch.NextNamed(entry, ref cursor, out var named);)
+        {
+            if (!IsTooLong(named.Value)) continue;
+            var value = cut.Cut(batch.Lines, named.Value.Start, named.Value.Length);
+            batch.SetNamed(entry, named.NameStart, named.NameLength, value);
+            total++;
+        }
+
         return total;
     }
+
+    private bool IsTooLong(ExtractedValue value) => value.Kind == ExtractedKind.String && cut.IsTooLong(value.Length);
 
     private int Cut(StageBatch batch, int entry, int slot)
     {
         var value = batch.Get(entry, slot);
-        if (value.Kind != ExtractedKind.String || !cut.IsTooLong(value.Length)) return 0;
+        if (!IsTooLong(value)) return 0;
         batch.Set(entry, slot, cut.Cut(batch.Lines, value.Start, value.Length));
         return 1;
     }

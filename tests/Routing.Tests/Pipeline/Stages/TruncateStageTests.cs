@@ -128,6 +128,20 @@ public sealed class TruncateStageTests
         Assert.Equal("rule", Assert.Single(problems.Items).Name);
     }
 
+    [Theory]
+    [InlineData("", "a=lon", 1)]
+    [InlineData("other", "a=longer", 0)]
+    public void Values_that_a_regex_extracts_are_cut(string sources, string metadata, int count)
+    {
+        var rig = new StageRig(
+            new JsonOptions { Regex = "." }, Rule(3, "", TruncateSource.Extracted, sources),
+            new StructuredMetadataOptions { Regex = "^a$" });
+
+        var entry = rig.One("""{"a":"longer","n":12345}""");
+
+        Assert.Equal((metadata, count), (entry.Metadata, Count(rig, "extracted")));
+    }
+
     [Fact]
     public void A_warm_stage_allocates_nothing()
     {
