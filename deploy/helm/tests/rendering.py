@@ -74,18 +74,28 @@ class ChartTests(unittest.TestCase):
             objects = render('--set agents.preset=promtail -f -', values=values)
             self.assertEqual(expected, re.findall(r'read_unknown += (true|false)', str(objects))[:1], values)
 
-    def test_the_workload_becomes_the_service_name_only_on_request(self):
+    def test_the_workload_becomes_the_service_name_except_with_the_preset(self):
         names = {
             'cart-6d4cf56db6-x7k2p': 'cart', 'db-0': 'db', 'node-exporter-x7k2p': 'node-exporter', 'toolbox': None,
             'backup-28912345-x7k2p': 'backup', 'etcd-node1': 'etcd', 'cache-redis': None, 'build-12-bcdfg-hjklm-npqrs': 'build',
         }
-        for source in '', '--set agents.preset=promtail':
-            self.assertNotIn('service_name', str(render(source)))
-            objects = render(f'{source} --set agents.podLogs.workloadAsServiceName=true')
+        option = '--set agents.podLogs.workloadAsServiceName'
+        for options in '--set agents.preset=promtail', f'{option}=false':
+            self.assertNotIn('service_name', str(render(options)))
+        for options in '', '--set agents.podLogs.labels.team=team', f'--set agents.preset=promtail {option}=true':
+            objects = render(options)
             text = ''.join(one['data']['config.alloy'] for one in objects.values() if one['kind'] == 'ConfigMap')
             [(start, end)] = re.findall(r'regex += "(.*)" \+ sys.env\("NODE_NAME"\) \+ "(.*)"\n +target_label += "service_name"', text)
             matches = {pod: re.fullmatch(f'{start}node1{end}', pod) for pod in names}
             self.assertEqual(names, {pod: match and match[1] for pod, match in matches.items()})
+
+    def test_a_copied_app_label_still_names_the_service_by_default(self):
+        for options, resets in [
+            ('labels.app=app', 1), ('labels.team=team', 0), ('labels.app=app,agents.podLogs.workloadAsServiceName=true', 0),
+        ]:
+            objects = render(f'--set agents.podLogs.{options}')
+            text = ''.join(one['data']['config.alloy'] for one in objects.values() if one['kind'] == 'ConfigMap')
+            self.assertEqual(resets, len(re.findall(r'target_label += "service_name"\n +replacement += ""', text)), options)
 
     def test_pods_with_a_persistent_volume_do_not_block_a_drain_and_keep_a_writable_tmp(self):
         for options, blocking in ('', ['Deployment']), ('--set events.persistence.enabled=true', []):

@@ -62,8 +62,9 @@ agents:
     # false removes the chart's source and its stages, so that extraConfig can have your own.
     enabled: true
     excludeNamespaces: []
-    # Sets the label service_name to the pod's workload. Otherwise Loki takes the container's name.
-    workloadAsServiceName: false
+    # Whether the label service_name is the pod's workload. Otherwise Loki takes the label app or the container's name.
+    # If not set, it is the workload, except with the preset and for pods that get app or the like through "labels".
+    workloadAsServiceName: null
     # With any of the next three, or with the preset, each agent watches the pods of its node in the API.
     # Pods with any of these annotations are not read. Example: {example.com/logs: "false"}
     excludeAnnotations: {}

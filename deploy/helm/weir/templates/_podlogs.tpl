@@ -31,6 +31,12 @@ for a pod that was deleted before an agent saw it, so its log is then reported a
 {{- end -}}
 {{- end }}
 
+{{/* Not empty if the agents set service_name to the pod's workload. */}}
+{{- define "weir.namesServices" -}}
+{{- $chosen := (.Values.agents.podLogs | default dict).workloadAsServiceName -}}
+{{- if kindIs "bool" $chosen | ternary $chosen (empty .Values.agents.preset) }}true{{ end -}}
+{{- end }}
+
 {{/* The path of Promtail's positions on the node. Empty if they are not imported. */}}
 {{- define "weir.promtailPositions" -}}
 {{- if .Values.agents.preset }}{{ dig "promtailPositions" "/run/promtail/positions.yaml" .Values.agents }}{{ end -}}
@@ -51,14 +57,14 @@ for a pod that was deleted before an agent saw it, so its log is then reported a
 {{- define "weir.podsFromPaths" -}}
 {{- $source := .Files.Get "files/pod-logs.alloy" -}}
 {{- $logs := .Values.agents.podLogs | default dict -}}
-{{- if or $logs.excludeNamespaces $logs.workloadAsServiceName -}}
+{{- if or $logs.excludeNamespaces (include "weir.namesServices" .) -}}
 {{ $source | replace "discovery.relabel.pods.output" "discovery.relabel.included_pods.output" }}
 discovery.relabel "included_pods" {
   targets = discovery.relabel.pods.output
   {{- with $logs.excludeNamespaces }}
   {{- include "weir.rule" (dict "action" "drop" "source_labels" (list "namespace") "regex" (join "|" .)) }}
   {{- end }}
-  {{- if $logs.workloadAsServiceName }}
+  {{- if include "weir.namesServices" . }}
   {{- include "weir.serviceNameRule" . }}
   {{- end }}
 }
@@ -96,12 +102,18 @@ discovery.relabel "pods" {
   {{- range concat $rules.common (get $rules (.Values.agents.preset | default "default")) }}
   {{- include "weir.rule" . }}
   {{- end }}
-  {{- if $logs.workloadAsServiceName }}
+  {{- if include "weir.namesServices" . }}
   {{- include "weir.serviceNameRule" . }}
   {{- end }}
+  {{- /* Loki prefers these labels to the container's name. By default, a pod that gets one keeps Loki's choice. */}}
+  {{- $serviceLabels := list "service" "app" "application" "app_name" "name" "app_kubernetes_io_name" }}
+  {{- $isDefault := and (include "weir.namesServices" .) (not $logs.workloadAsServiceName) }}
   {{- range $target, $name := $logs.labels }}
   {{- $source := include "weir.podMetaLabel" (print "label_" $name) }}
   {{- include "weir.rule" (dict "source_labels" (list $source) "regex" "(.+)" "target_label" $target) }}
+  {{- if and $isDefault (has $target $serviceLabels) }}
+  {{- include "weir.rule" (dict "source_labels" (list $source) "regex" ".+" "target_label" "service_name" "replacement" "") }}
+  {{- end }}
   {{- end }}
   {{- range $logs.extraRelabelConfigs }}
   {{- include "weir.rule" . }}
