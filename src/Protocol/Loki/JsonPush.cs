@@ -40,11 +40,19 @@ public sealed class JsonPush
     public bool TryConvert(ReadOnlySpan<byte> json, IBufferWriter<byte> request, out string fault)
     {
         HasUnknownFields = false;
-        var reader = new Utf8JsonReader(TextRepair.RepairJson(json) is { } repaired ? repaired : json, Options);
+        var body = TextRepair.RepairJson(json) is { } repaired ? repaired : json;
         try
         {
-            fault = ReadBody(ref reader, request);
-            if (fault.Length > 0) fault = $"{fault} at byte {reader.TokenStartIndex}";
+            // Loki ignores whatever follows the first document. Further documents are read, so that no line is lost.
+            var rest = body;
+            do
+            {
+                var reader = new Utf8JsonReader(rest, Options);
+                fault = ReadBody(ref reader, request);
+                if (fault.Length > 0) fault = $"{fault} at byte {body.Length - rest.Length + reader.TokenStartIndex}";
+                rest = rest[(int)reader.BytesConsumed..].TrimStart(" \t\r\n,"u8);
+            }
+            while (fault.Length == 0 && rest.StartsWith("{"u8));
         }
         catch (JsonException malformed)
         {
@@ -76,7 +84,6 @@ public sealed class JsonPush
             }
         }
 
-        reader.Read(); // throws if anything but whitespace follows
         return "";
     }
 
@@ -133,6 +140,7 @@ public sealed class JsonPush
 
             reader.Read();
             var value = ReadLabelValue(ref reader);
+            RemoveLabel(name); // as in Loki, the last value of a repeated name wins
             if (!PassesBadLabels && _pairs.Count == LabelText.LabelsMax)
                 return $"more than {LabelText.LabelsMax} labels";
 
@@ -141,12 +149,13 @@ public sealed class JsonPush
         }
 
         _pairs.Sort(static (a, b) => string.CompareOrdinal(a.Name, b.Name));
-        for (var i = 1; i < _pairs.Count && !PassesBadLabels; i++)
-        {
-            if (_pairs[i].Name == _pairs[i - 1].Name) return $"label {_pairs[i].Name} occurs twice";
-        }
-
         return "";
+    }
+
+    private void RemoveLabel(string name)
+    {
+        for (var i = _pairs.Count - 1; i >= 0; i--)
+            if (_pairs[i].Name == name) _pairs.RemoveAt(i);
     }
 
     /// <summary>Reads a label value. A value that is not a string becomes its JSON text, as in Loki, because pino-loki
@@ -174,10 +183,11 @@ public sealed class JsonPush
             if (reader.TokenType == JsonTokenType.StartObject)
             {
                 if (!TryReadMetadata(ref reader)) return "expected metadata values to be strings";
-                reader.Read();
+                // Loki skips further elements.
+                while (reader.Read() && reader.TokenType != JsonTokenType.EndArray) reader.Skip();
             }
 
-            if (reader.TokenType != JsonTokenType.EndArray) return "expected a value with two or three elements";
+            if (reader.TokenType != JsonTokenType.EndArray) return "expected metadata to be an object";
 
             var bytes = PushRequestWriter.EntryBytes(timestamp, _line.WrittenCount, _metadata.WrittenCount);
             _entries.Advance(PushRequestWriter.WriteEntry(

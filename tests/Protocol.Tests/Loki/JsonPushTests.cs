@@ -68,18 +68,30 @@ public sealed class JsonPushTests
     [InlineData("""{"streams":[1]}""", "expected a stream to be an object")]
     [InlineData("""{"streams":[{"stream":[]}]}""", "expected stream to be an object")]
     [InlineData("""{"streams":[{"stream":{"a=\"b\",c":"1"}}]}""", "expected a label name")]
-    [InlineData("""{"streams":[{"stream":{"a":"1","a":"2"}}]}""", "label a occurs twice")]
     [InlineData("""{"streams":[{"values":{}}]}""", "expected values to be an array")]
     [InlineData("""{"streams":[{"values":["1"]}]}""", "expected a value to be an array")]
     [InlineData("""{"streams":[{"values":[["soon","x"]]}]}""", "expected a timestamp in nanoseconds")]
     [InlineData("""{"streams":[{"values":[["1",2]]}]}""", "expected a line, as a string")]
     [InlineData("""{"streams":[{"values":[["1","x",{"k":1}]]}]}""", "expected metadata values to be strings")]
-    [InlineData("""{"streams":[{"values":[["1","x",{},4]]}]}""", "expected a value with two or three elements")]
-    [InlineData("""{"streams":[]} x""", "invalid JSON")]
+    [InlineData("""{"streams":[{"values":[["1","x",4]]}]}""", "expected metadata to be an object")]
+    [InlineData("""{"streams":[]} {"streams":""", "invalid JSON")]
     public void Malformed_bodies_are_refused_with_the_reason(string json, string expected)
     {
         Assert.False(Convert(json, out _, out var fault));
         Assert.StartsWith(expected, fault, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"streams":[{"stream":{"a":"1","a":"2"},"values":[["1","x"]]}]}""", "")]
+    [InlineData("""{"streams":[{"stream":{"a":"2"},"values":[["1","x",{},4,[5]]]}]}""", "")]
+    [InlineData("""{"streams":[{"stream":{"a":"2"},"values":[["1","x"]]}]}} x""", "")]
+    [InlineData("""{"streams":[{"stream":{"a":"2"},"values":[["1","x"]]}]} """
+        + """{"streams":[{"stream":{"b":"3"},"values":[["2","y"]]}]}""", """|{b="3"}|2 y""")]
+    public void A_sloppy_body_that_Loki_accepts_loses_no_line(string json, string more)
+    {
+        Assert.True(Convert(json, out var request, out var fault), fault);
+
+        Assert.Equal($$"""{a="2"}|1 x{{more}}""", string.Join('|', Describe(request)));
     }
 
     [Fact]

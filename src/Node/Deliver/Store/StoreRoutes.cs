@@ -83,7 +83,8 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
             if (!IsTenant(tenant)) throw new PushException("X-Scope-OrgID is not a valid tenant");
             using var share = _budget.Open();
             var body = await PushReader.ReadAsync(context, BodyMax, share, context.RequestAborted);
-            var isJson = context.Request.ContentType?.StartsWith("application/json", StringComparison.Ordinal) == true;
+            var isJson = context.Request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
+                ?? false;
             var push = isJson ? _decoder.DecodeJson(body.Span) : _decoder.DecodeProtobuf(body);
             if (push.Entries > 0) _tails.Publish(tenant, store.Add(tenant, push), push);
             context.Response.Headers[PushAnswer.AllStreamsHeader] = "1";

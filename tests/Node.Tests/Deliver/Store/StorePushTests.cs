@@ -15,13 +15,15 @@ public sealed class StorePushTests
     [Theory]
     [InlineData("gzip")]
     [InlineData("deflate")]
+    [InlineData("zlib", "deflate")]
+    [InlineData("", "", "Application/JSON")]
     [InlineData("")]
-    public async Task JSON_is_taken_plain_and_compressed(string encoding)
+    public async Task JSON_is_taken_plain_and_compressed(
+        string format, string? encoding = null, string type = "application/json; charset=utf-8")
     {
         await using var server = await StoreServer.StartAsync();
 
-        using var answer = await server.PushAsync(
-            Compress(Json, encoding), "application/json; charset=utf-8", encoding);
+        using var answer = await server.PushAsync(Compress(Json, format), type, encoding ?? format);
 
         Assert.Equal(HttpStatusCode.NoContent, answer.StatusCode);
         Assert.Equal(
@@ -146,7 +148,8 @@ public sealed class StorePushTests
         using (Stream target = encoding switch
         {
             "gzip" => new GZipStream(bytes, CompressionLevel.Fastest, leaveOpen: true),
-            "deflate" => new ZLibStream(bytes, CompressionLevel.Fastest, leaveOpen: true),
+            "deflate" => new DeflateStream(bytes, CompressionLevel.Fastest, leaveOpen: true),
+            "zlib" => new ZLibStream(bytes, CompressionLevel.Fastest, leaveOpen: true),
             _ => new BufferedStream(bytes),
         })
         {

@@ -40,7 +40,7 @@ internal sealed class LinesRoutes(
             share.Hold(body.Length * 2L);
             lines.ReadRaw(body);
         }
-        else if (request.ContentType?.StartsWith("application/json", StringComparison.Ordinal) ?? false)
+        else if (request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase) ?? false)
             ReadJson(lines, body, share);
         else Unpack(body, share, lines.Read);
         return lines.Batches;

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.IO.Pipelines;
 
 namespace Weir.Node.OperatingSystem.Http.Server;
 
@@ -25,7 +26,7 @@ internal static class PushReader
         {
             "" or "snappy" => context.Request.Body,
             "gzip" => new GZipStream(context.Request.Body, CompressionMode.Decompress, leaveOpen: true),
-            "deflate" => new ZLibStream(context.Request.Body, CompressionMode.Decompress, leaveOpen: true),
+            "deflate" => await OpenDeflateAsync(context.Request.BodyReader, cancel),
             _ => throw new PushException($"Content-Encoding {encoding} is not supported: use gzip, deflate or none"),
         };
         var expected = source == context.Request.Body ? context.Request.ContentLength ?? bytesMax : bytesMax;
@@ -47,6 +48,21 @@ internal static class PushReader
         {
             throw new PushException($"the body is not valid {encoding}: {malformed.Message}");
         }
+    }
+
+    /// <summary>HTTP defines <c>deflate</c> as the zlib format, but Loki and Alloy read raw DEFLATE, so clients send
+    /// both.</summary>
+    private static async Task<Stream> OpenDeflateAsync(PipeReader body, CancellationToken cancel)
+    {
+        var head = (await body.ReadAtLeastAsync(1, cancel)).Buffer;
+        // A zlib header starts with the method 8 in its low bits. In raw DEFLATE, those would be a stored block with a
+        // padding bit set, which no compressor writes.
+        var isZlib = !head.IsEmpty && (head.FirstSpan[0] & 0x0f) == 8;
+        body.AdvanceTo(head.Start);
+        var packed = body.AsStream(leaveOpen: true);
+        return isZlib
+            ? new ZLibStream(packed, CompressionMode.Decompress)
+            : new DeflateStream(packed, CompressionMode.Decompress);
     }
 
     /// <summary>Doubles the buffer, up to one byte more than the limit, so that an oversized body is

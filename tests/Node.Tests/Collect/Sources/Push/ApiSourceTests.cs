@@ -113,7 +113,6 @@ public sealed class ApiSourceTests : IAsyncLifetime
 
     [Theory]
     [InlineData("""{"source-address":"a"}""", "source-address")]
-    [InlineData("""{"a":"1","a":"2"}""", "occurs twice")]
     [InlineData("""{"a=\"b\",c":"1"}""", "label name")]
     public async Task A_stream_with_bad_labels_is_refused_and_the_others_are_delivered(string labels, string reason)
     {
@@ -229,6 +228,18 @@ public sealed class ApiSourceTests : IAsyncLifetime
             (HttpStatusCode.NoContent, HttpStatusCode.TooManyRequests, HttpStatusCode.NoContent),
             (first, second, again));
         Assert.Equal(1, _host.Metrics.Sum("weir_source_api_refused_pushes_total"));
+    }
+
+    [Fact]
+    public async Task The_content_type_may_have_any_case()
+    {
+        await StartAsync();
+        var push = """{"streams":[{"stream":{"job":"a"},"values":[["1","x"]]}]}"""u8.ToArray();
+
+        using var answer = await SendAsync("/loki/api/v1/push", push, "Application/JSON", "");
+
+        Assert.Equal(HttpStatusCode.NoContent, answer.StatusCode);
+        Assert.Equal(["x"], _receiver.Lines);
     }
 
     [Theory]
