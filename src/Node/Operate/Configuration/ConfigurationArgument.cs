@@ -111,8 +111,7 @@ internal static class ConfigurationArgument
 
         public ConfigurationFormat Value(ParseResult parsed) => new(
             parsed.GetValue(_format) is { } format ? format == "promtail" : null,
-            parsed.GetValue(_expand)
-                || parsed.GetValue(_extra)?.Contains("config.expand-env", StringComparison.Ordinal) == true,
+            parsed.GetValue(_expand) || ForeignFlags.ExpandsEnvironment(parsed.GetValue(_extra)),
             parsed.GetValue(_bypass), parsed.GetValue(_skip))
         {
             Flags = _flags.Value(parsed),

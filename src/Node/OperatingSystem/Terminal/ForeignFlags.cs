@@ -7,6 +7,9 @@ internal static class ForeignFlags
     /// <summary>Alloy's flag for passing flags to the program whose configuration it converts.</summary>
     public const string ExtraArguments = "--config.extra-args";
 
+    /// <summary>The same flag of Alloy's <c>convert</c> command.</summary>
+    public const string ConvertExtraArguments = "--extra-args";
+
     /// <summary>The advice for unsupported flags, by name prefix. The first match is used.</summary>
     private static readonly (string Prefix, string Remedy)[] Remedies =
     [
@@ -28,7 +31,11 @@ internal static class ForeignFlags
     }
 
     /// <summary>Whether the value of an option is itself written as flags.</summary>
-    public static bool TakesFlags(string option) => option == ExtraArguments;
+    public static bool TakesFlags(string option) => option is ExtraArguments or ConvertExtraArguments;
+
+    /// <param name="extra">The value of <see cref="ExtraArguments"/>.</param>
+    public static bool ExpandsEnvironment(string? extra) =>
+        extra?.Contains("config.expand-env", StringComparison.Ordinal) == true;
 
     /// <returns>The advice for an unsupported flag of <c>weir run</c>, or null if there is none.</returns>
     public static string? RemedyFor(string command, string option)

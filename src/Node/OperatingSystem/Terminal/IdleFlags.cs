@@ -16,7 +16,9 @@ internal sealed class IdleFlags(params string[] further)
             "--server.http.enable-pprof", "--server.http.disable-support-bundle", "--disable-reporting",
             "--feature.community-components.enabled", "--cluster.enabled", "--cluster.enable-tls",
             "--print-config-stderr", "--log-config-reverse-order", "--positions.ignore-invalid-yaml",
-            "--server.register-instrumentation"),
+            "--server.register-instrumentation", "--server.http.enable-graphql",
+            "--server.http.enable-graphql-playground", "--feature.prometheus.direct-fanout.enabled",
+            "--cluster.use-discovery-v1"),
         .. Values(
             "--server.http.memory-addr",
             "--feature.component-shutdown-deadline", "--feature.prometheus.metric-validation-scheme",
@@ -66,6 +68,7 @@ internal sealed class IdleFlags(params string[] further)
     private static IEnumerable<Option> Switches(params string[] names) =>
         names.Select(name => new Option<bool>(name) { Description = Description, Hidden = true });
 
+    // Go programs accept a flag several times.
     private static IEnumerable<Option> Values(params string[] names) =>
-        names.Select(name => new Option<string>(name) { Description = Description, Hidden = true });
+        names.Select(name => new Option<string[]>(name) { Description = Description, Hidden = true });
 }

@@ -8,10 +8,9 @@ internal static class AlloyNames
     /// name.</summary>
     public static readonly IReadOnlySet<string> UnsupportedArguments = new HashSet<string>(StringComparer.Ordinal)
     {
-        "otelcol.auth.oauth2 grant_type", "otelcol.auth.oauth2 client_certificate_key",
+        "otelcol.auth.oauth2 client_certificate_key", "otelcol.auth.oauth2 claims",
         "otelcol.auth.oauth2 client_certificate_key_file", "otelcol.auth.oauth2 client_certificate_key_id",
         "otelcol.auth.oauth2 signature_algorithm", "otelcol.auth.oauth2 iss", "otelcol.auth.oauth2 audience",
-        "otelcol.auth.oauth2 claims", "tls include_insecure_cipher_suites",
     };
 
     /// <summary>Blocks that configure the node or define modules.</summary>

@@ -245,6 +245,8 @@ public sealed record HeaderHandlerOptions : IValidated
 [Component("otelcol.auth.oauth2", Exports = typeof(AuthenticationExports))]
 public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
 {
+    private const string ClientCredentials = "client_credentials";
+
     /// <summary>The OAuth 2.0 client ID.</summary>
     [Argument("client_id")]
     public string ClientId { get; init; } = "";
@@ -264,6 +266,10 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
     /// <summary>URL of the token endpoint.</summary>
     [Argument("token_url", Required = true)]
     public string TokenUrl { get; init; } = "";
+
+    /// <summary>The OAuth 2.0 grant. Only <c>client_credentials</c> is supported.</summary>
+    [Argument("grant_type")]
+    public string GrantType { get; init; } = ClientCredentials;
 
     /// <summary>Scopes to request.</summary>
     [Argument("scopes")]
@@ -295,7 +301,11 @@ public sealed record OAuth2HandlerOptions : IAuthenticationOptions, IValidated
         new AuthenticationHandler(new ClientAuthentication { OAuth2 = ToOptions() }, null);
 
     /// <inheritdoc/>
-    public void Validate(OptionProblems problems) => ToOptions().Validate(problems);
+    public void Validate(OptionProblems problems)
+    {
+        if (GrantType is "" or ClientCredentials) ToOptions().Validate(problems);
+        else problems.Add("grant_type", $"\"{GrantType}\" is not supported", $"use \"{ClientCredentials}\"");
+    }
 
     private OAuth2Options ToOptions() => new()
     {

@@ -61,6 +61,10 @@ public sealed record ClientTlsOptions : IValidated
     [Argument("curve_preferences")]
     public IReadOnlyList<string> CurvePreferences { get; init; } = [];
 
+    /// <summary>Has no effect: in Alloy, it only allows more names in <c>cipher_suites</c>.</summary>
+    [Argument("include_insecure_cipher_suites")]
+    public bool IncludesInsecureSuites { get; init; }
+
     /// <summary>Has no effect: files are read again when they change.</summary>
     [Argument("reload_interval")]
     public TimeSpan ReloadInterval { get; init; }

@@ -4,6 +4,7 @@ using Weir.Node.Collect.Kubernetes.Api;
 using Weir.Node.Collect.Kubernetes.Attributes;
 using Weir.Node.Tests.Collect.OpenTelemetry;
 using Weir.Protocol.Otlp;
+using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Telemetry;
 using Weir.Support;
@@ -294,6 +295,24 @@ public sealed class KubernetesAttributesTests : IAsyncLifetime
         _running.Add(processor.RunAsync(_stop.Token));
 
         await _host.ReportedAsync(HealthState.Healthy, "watching 1 pods");
+    }
+
+    [Fact]
+    public void The_tags_of_an_image_are_a_list_and_a_label_block_without_a_key_extracts_nothing()
+    {
+        var options = new ExtractOptions { Metadata = ["container.image.tags"], Labels = [new ExtractFieldOptions()] };
+        var pod = new Pod { Metadata = new() { Labels = new Dictionary<string, string> { ["app"] = "pay" } } };
+        var problems = new OptionProblems();
+
+        options.Validate(problems);
+        options.Labels[0].Validate(problems);
+        var rules = new MetadataRules(options);
+
+        Assert.Empty(problems.Items);
+        Assert.Equal("key", Assert.Single(problems.Warnings).Name);
+        Assert.Empty(rules.Of(pod));
+        var container = rules.Of(pod, new Container("web", "pay:1.2", null, null, null), status: null);
+        Assert.Equal(["1.2"], Assert.IsType<List<object?>>(container["container.image.tags"]));
     }
 
     [Theory]

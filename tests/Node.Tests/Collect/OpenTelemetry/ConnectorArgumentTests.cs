@@ -172,8 +172,8 @@ public sealed class ConnectorArgumentTests
     }
 
     [Theory]
-    [InlineData("tls { include_insecure_cipher_suites = true }", "not supported")]
-    [InlineData("include_insecure_cipher_suites = true", "unrecognized")]
+    [InlineData("iss = 'me'", "not supported")]
+    [InlineData("tls { iss = 'me' }", "unrecognized")]
     [Trait("Kind", "Wording")]
     public void An_argument_that_only_Alloy_has_is_not_called_a_typo(string arguments, string expected) =>
         Assert.Contains(expected, Assert.Throws<InvalidDataException>(

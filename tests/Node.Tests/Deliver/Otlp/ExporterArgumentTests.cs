@@ -137,6 +137,7 @@ public sealed class ExporterArgumentTests : IDisposable
 
     [Theory]
     [InlineData("client_id = 'i'; client_secret = 's'", "i:s", "")]
+    [InlineData("client_id = 'i'; client_secret = 's'; grant_type = 'client_credentials'", "i:s", "")]
     [InlineData("client_id_file = FILE; client_secret = 's'", "f:s", "")]
     [InlineData("client_id = 'i'; client_secret = 's'; client_secret_file = FILE", "i:f", "")]
     [InlineData("client_id = 'i'; client_secret = 's'; scopes = ['a', 'b']", "i:s", "&scope=a+b")]
@@ -151,8 +152,8 @@ public sealed class ExporterArgumentTests : IDisposable
         await File.WriteAllTextAsync(_own.KeyFile, "f\n");
 
         var seen = await SeeAsync(isGrpc: false, "auth = otelcol.auth.oauth2.a.handler",
-            $"otelcol.auth.oauth2 {{ token_url = '{tokens.Url}'; tls {{ ca_file = '{_own.CertificateFile}' }}; "
-            + oauth2.Replace("FILE", $"'{_own.KeyFile}'") + "; }");
+            $"otelcol.auth.oauth2 {{ token_url = '{tokens.Url}'; tls {{ ca_file = '{_own.CertificateFile}'; "
+            + "include_insecure_cipher_suites = false; }; " + oauth2.Replace("FILE", $"'{_own.KeyFile}'") + "; }");
 
         var asked = Assert.Single(tokens.Seen);
         Assert.Equal("Bearer t0", seen.Headers.Authorization.ToString());

@@ -164,6 +164,25 @@ public sealed class CommandLineTests : CommandTrial
         Assert.Equal(expected, string.Join(' ', ForeignCommandLine.Translate(program, given.Split(' '))));
 
     [Theory]
+    [InlineData("--feature.prometheus.direct-fanout.enabled")]
+    [InlineData("--server.http.enable-graphql --server.http.enable-graphql-playground")]
+    [InlineData("--cluster.use-discovery-v1")]
+    [InlineData("--cluster.advertise-interfaces eth0 --cluster.advertise-interfaces=en0")]
+    public void Flags_of_current_Alloy_are_accepted(string given)
+    {
+        var (flags, idle, run) = (new RunFlags(), new IdleFlags(), new Command("run"));
+        flags.AddTo(run);
+        idle.AddTo(run);
+
+        var parsed = run.Parse($"{given} a.alloy");
+
+        Assert.Empty(parsed.Errors);
+        Assert.True(flags.TryRead(parsed, out var settings, out _));
+        Assert.Equal("a.alloy", settings.Path);
+        Assert.Contains(given.Split(' ')[0], idle.Given(parsed));
+    }
+
+    [Theory]
     [InlineData("", "data-weir/", "data-weir/")]
     [InlineData("--storage.path=/a --storage.alloy-path=/b", "/a", "/b")]
     [InlineData("--dialect=alloy", "data-alloy/weir", "data-alloy/")]

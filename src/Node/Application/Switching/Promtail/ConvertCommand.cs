@@ -44,14 +44,20 @@ internal static class ConvertCommand
         {
             Description = "Expand ${NAME} from environment variables, as Promtail does.",
         };
+        var extra = new Option<string>(ForeignFlags.ConvertExtraArguments, "-e")
+        {
+            Description = "Flags for Promtail, as in Alloy. Only -config.expand-env has an effect.",
+            Hidden = true,
+        };
         var client = new PromtailFlagOptions();
         var command = new Command("convert", "Convert a Promtail configuration to Alloy syntax.")
         {
-            path, from, output, report, bypass, expand,
+            path, from, output, report, bypass, expand, extra,
         };
         client.AddTo(command);
         command.SetAction((parsed, cancel) => new Run(parsed.GetValue(path)!, parsed.GetValue(output)!,
-            parsed.GetValue(report), parsed.GetValue(bypass), parsed.GetValue(expand), client.Value(parsed),
+            parsed.GetValue(report), parsed.GetValue(bypass),
+            parsed.GetValue(expand) || ForeignFlags.ExpandsEnvironment(parsed.GetValue(extra)), client.Value(parsed),
             parsed.InvocationConfiguration).TryAsync(cancel));
         return command;
     }

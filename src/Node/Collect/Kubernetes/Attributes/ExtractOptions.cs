@@ -83,8 +83,9 @@ public sealed record ExtractFieldOptions : IValidated
     /// <inheritdoc/>
     public void Validate(OptionProblems problems)
     {
-        if (Key.Length == 0 == (KeyPattern.Length == 0))
-            problems.Add("key", "exactly one of key and key_regex is required");
+        if (Key.Length > 0 && KeyPattern.Length > 0) problems.Add("key", "is mutually exclusive with key_regex");
+        if (Key.Length == 0 && KeyPattern.Length == 0)
+            problems.Warn("key", "it is not set, so the block extracts nothing", "set key or key_regex");
         if (!GoRegex.TryCompileAnchored(KeyPattern, out _, out var error)) problems.Add("key_regex", error);
     }
 }

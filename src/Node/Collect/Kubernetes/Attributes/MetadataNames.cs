@@ -48,6 +48,8 @@ internal static class MetadataNames
             [ContainerId] = (_, _, status) => IdOf(status),
             ["container.image.name"] = (_, container, _) => ImageName.Parse(container.Image).Repository,
             ["container.image.tag"] = (_, container, _) => ImageName.Parse(container.Image).Tag,
+            ["container.image.tags"] = (_, container, _) => ImageName.Parse(container.Image).Tag is { } tag
+                ? new List<object?> { tag } : null,
             ["container.image.repo_digests"] = (_, _, status) => DigestOf(status) is { } digest
                 ? new List<object?> { digest } : null,
             ["service.version"] = (pod, container, _) =>
