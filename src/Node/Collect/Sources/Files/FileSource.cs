@@ -333,7 +333,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         FindExclusion = _exclusions.Find,
         ProblemChanged = _wake,
         Format = TextFormat.Find(options.Encoding)
-            ?? throw new ComponentException($"encoding \"{options.Encoding}\" is unknown; use an IANA name"),
+            ?? throw new ComponentException($"encoding \"{options.Encoding}\" is not supported"),
         Polling = options.FileWatch,
         FlushAfter = options.FlushAfter,
         FlushesClosed = options.FlushesClosed,

@@ -68,8 +68,7 @@ public sealed record FileSourceOptions : IValidated
     public void Validate(OptionProblems problems)
     {
         if (TextFormat.Find(Encoding) is null)
-            problems.Add("encoding", $"\"{Encoding}\" is not a known encoding",
-                "use an IANA name, such as utf-16le or windows-1252");
+            problems.Add("encoding", $"\"{Encoding}\" is not a supported encoding", EncodingAliases.Hint);
         if (TailFromEnd && Decompression is { Enabled: true })
             problems.Warn("tail_from_end", "it has no effect: compressed files are read whole", "remove it");
     }

@@ -32,7 +32,8 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
         try
         {
             var encoding = Encoding.GetEncoding(
-                name, EncoderFallback.ReplacementFallback, new DecoderReplacementFallback("\ufffd"));
+                EncodingAliases.Resolve(name.Trim()), EncoderFallback.ReplacementFallback,
+                new DecoderReplacementFallback("\ufffd"));
             return encoding.CodePage switch
             {
                 65001 or 20127 => Utf8,
@@ -43,7 +44,7 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
                 _ => new TextFormat(encoding, 1, false, 0),
             };
         }
-        catch (ArgumentException)
+        catch (Exception unknown) when (unknown is ArgumentException or NotSupportedException)
         {
             return null;
         }
