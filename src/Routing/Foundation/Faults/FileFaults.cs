@@ -57,6 +57,19 @@ internal static class FileFaults
             + "appears",
     };
 
+    public static readonly FaultKind PodUnmatched = new("file.pod_unmatched", FaultLevel.Note)
+    {
+        Meaning = "A running pod of this node is a target, but its path matches no file, so its logs are not read. "
+            + "This happens to static pods, such as etcd, if the path is built from the pod's UID.",
+        Cause = "no log is read of the running pod {subject}[[ and {others:more pod}]], because {path} matches no "
+            + "file",
+        Remedy = "[[{replacement:unless}correct the rule that sets __path__: the kubelet writes "
+            + "/var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log]][[a static pod's folder is named after a hash, so add "
+            + "a last rule with the source_labels __meta_kubernetes_pod_annotation_kubernetes_io_config_hash and "
+            + "__meta_kubernetes_pod_container_name, separator \"/\", regex \"(.+/.+)\", target_label \"__path__\" "
+            + "and replacement \"{replacement}\"]]",
+    };
+
     public static readonly FaultKind BrokenLink = new("file.broken_link", FaultLevel.Warning)
     {
         Meaning = "The globs match only symbolic links whose targets do not exist.",

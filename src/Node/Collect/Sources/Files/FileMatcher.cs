@@ -69,8 +69,11 @@ internal sealed class FileMatches
     /// <summary>Folders that could not be listed.</summary>
     public HashSet<string> Unreadable { get; } = new(StringComparer.Ordinal);
 
+    public PodMatches Pods { get; } = new();
+
     public void Add(IReadOnlyDictionary<string, string> pattern, GlobResult result)
     {
+        if (result.Glob is not null) Pods.Add(pattern, result);
         BrokenLink ??= result.BrokenLink;
         Unreadable.UnionWith(result.Unreadable);
         if (result.Ignored.Count > 0) Ignored.Add(result.Ignored);

@@ -34,6 +34,7 @@ internal sealed class GlobHealth(TimeProvider time, TimeSpan patience)
         var paths = patterns.Select(pattern => pattern.GetValueOrDefault(FileMatcher.PathLabel, ""));
         var hidden = paths.Where(tmp.Hides).Select(path => OwnInstallation.Fit(FileFaults.Hidden.Create(path)));
         List<Fault> faults = [.. hidden, .. matches.Faults];
+        if (!matches.IsIncomplete) faults.AddRange(matches.Pods.FindFaults());
         if (matches.Targets.Count > 0 || !expectsFiles || faults.Exists(fault => fault.Level > FaultLevel.Note))
             return faults;
         // Report a broken link only if no file matches, because the link of a deleted pod stays broken until the
