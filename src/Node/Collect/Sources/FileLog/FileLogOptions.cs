@@ -61,7 +61,7 @@ internal sealed record FileLogOptions : IValidated
     /// <summary>Maximum record size, capped at 1 MiB. Longer text is split into several records.</summary>
     [Range(Min = "4B"), Clamped]
     [Argument("max_log_size")]
-    public ByteSize RecordSizeMax { get; init; } = new(FileLogSource.RecordBytesMax);
+    public ByteSize RecordSizeMax { get; init; } = new(RecordPlan.BytesLimit);
 
     /// <summary>Whether to preserve leading spaces and tabs in a record.</summary>
     [Argument("preserve_leading_whitespaces")]
@@ -150,7 +150,7 @@ internal sealed record FileLogOptions : IValidated
         CheckGlobs("exclude", Exclude, problems);
         CheckOperators(problems);
         if (TextFormat.Find(EncodingName) is null)
-            problems.Add("encoding", $"\"{Encoding}\" is not supported", "use an IANA name, such as utf-8 or utf-16le");
+            problems.Add("encoding", $"\"{Encoding}\" is not supported", EncodingAliases.Hint);
         if (Compression is not ("" or Gzip))
             problems.Add("compression", $"\"{Compression}\" is not supported",
                 "use a separate receiver for gzip files, with compression = \"gzip\"");
@@ -182,7 +182,8 @@ internal sealed record FileLogOptions : IValidated
         {
             if (new OperatorList(Operators, TimeProvider.System).Container is not null && Multiline is not null)
                 problems.Add("multiline", "cannot be combined with the container operator, which reads single lines",
-                    "remove it: the container operator joins partial lines");
+                    "remove it, and add this operator after container: { type = \"recombine\", combine_field = "
+                    + "\"body\", is_first_entry = \"body matches `PATTERN`\" }, or is_last_entry for the last line");
         }
         catch (OperatorException wrong)
         {

@@ -15,9 +15,6 @@ namespace Weir.Node.Collect.Sources.FileLog;
 /// <see cref="RecordReceiver"/> makes log records of their lines.</summary>
 internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, IProgressSource
 {
-    /// <summary>Maximum size of a record's text, which is the capacity of a fragment.</summary>
-    public const int RecordBytesMax = 1024 * 1024;
-
     /// <summary>How long a first run looks for files that were rotated between Alloy's stop and its start.</summary>
     private static readonly TimeSpan HandoverTime = TimeSpan.FromMinutes(1);
 
@@ -59,8 +56,11 @@ internal sealed class FileLogSource : Component<FileLogOptions>, IFileRestarts, 
     {
         var plan = new RecordPlan(
             new OperatorList(options.Operators, Time), options.FileAttributes, !options.KeepsLeadingSpace,
-            !options.KeepsTrailingSpace, (int)Math.Min(options.RecordSizeMax.Bytes, RecordBytesMax));
-        _records.Setting = new RecordSetting(plan, ChooseJoiner(options, plan.Operators), options.Output);
+            !options.KeepsTrailingSpace, (int)Math.Min(options.RecordSizeMax.Bytes, RecordPlan.BytesLimit));
+        var createJoiner = ChooseJoiner(options, plan.Operators);
+        _records.Setting = new RecordSetting(
+            plan, plan.Operators.Recombines ? () => new RecombineJoiner(createJoiner(), plan) : createJoiner,
+            options.Output);
         _alloy ??= ReadAlloyOffsets(options);
         return _files.ApplyAsync((object)Translate(options), cancel);
     }

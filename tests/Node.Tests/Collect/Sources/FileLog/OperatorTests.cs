@@ -113,8 +113,8 @@ public sealed class OperatorTests
     }
 
     [Theory]
-    [InlineData("operators = [{ type = 'recombine' }]",
-        "operator 1 (recombine): this operator is not supported", "multiline")]
+    [InlineData("operators = [{ type = 'recombine', combine_field = 'body', is_first_entry = 'len(body) > 1' }]",
+        "operator 1 (recombine): is_first_entry: expected a field, found len", "matches")]
     [InlineData("operators = [{ type = 'filter', expr = 'true' }]", "not supported", "otelcol.processor.filter")]
     [InlineData("operators = [{ type = 'json_parse' }]", "not supported", "did you mean \"json_parser\"")]
     [InlineData("operators = [{ type = 'noop', if = 'true' }]", "\"if\" expressions", "\"where\"")]

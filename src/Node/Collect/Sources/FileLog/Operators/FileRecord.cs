@@ -16,6 +16,10 @@ internal sealed class FileRecord
     /// <summary>When its line was read, nanoseconds since the Unix epoch.</summary>
     public long Observed { get; init; }
 
+    /// <summary>The number of the line at which reading can resume to make this record and no earlier one. Null if
+    /// there is no such line, or nothing needs it.</summary>
+    public long? Start { get; set; }
+
     /// <summary>Decides a local time that occurs twice.</summary>
     public TimeEvidence Evidence { get; init; }
 

@@ -13,15 +13,18 @@ internal sealed record ErrorRule(string Operator, bool Drops, bool IsQuiet);
 internal sealed record ContainerOperator(
     bool ReadsCri, bool ReadsDocker, bool ReadsPath, long BytesMax, ErrorRule OnError);
 
+/// <summary>An operator that works on records. It either changes each record, or joins several.</summary>
+internal sealed record RecordOperator(RecordStep? Step, RecombineOperator? Recombine, ErrorRule OnError);
+
 /// <summary>The argument <c>operators</c>, compiled.</summary>
 internal sealed class OperatorList
 {
     private const string ContainerType = "container";
 
     private const string Types = "container, regex_parser, json_parser, time_parser, severity_parser, trace_parser, "
-        + "add, copy, move, remove, noop";
+        + "add, copy, move, remove, noop, recombine";
 
-    private readonly List<(RecordStep Step, ErrorRule OnError)> _steps = [];
+    private readonly List<RecordOperator> _steps = [];
 
     /// <param name="time">Provides the local time zone, and the year for timestamps that have none.</param>
     /// <exception cref="OperatorException">An operator is invalid or not supported.</exception>
@@ -37,7 +40,8 @@ internal sealed class OperatorList
             var settings = new OperatorSettings($"{place} ({type})", fields);
             var onError = ReadErrorRule(settings);
             if (output.Length > 0 && output != onError.Operator) break;
-            if (type != ContainerType) _steps.Add((CreateStep(type, settings, time), onError));
+            if (type == "recombine") _steps.Add(new(Step: null, new RecombineOperator(settings), onError));
+            else if (type != ContainerType) _steps.Add(new(CreateStep(type, settings, time), Recombine: null, onError));
             else if (i == 0) Container = ReadContainer(settings, onError);
             else throw settings.Refuse("it must be the first operator", "move it to the front");
             if (settings.Find("if") is not null)
@@ -56,7 +60,9 @@ internal sealed class OperatorList
     public ContainerOperator? Container { get; }
 
     /// <summary>All operators except <c>container</c>, in order.</summary>
-    public IReadOnlyList<(RecordStep Step, ErrorRule OnError)> Steps => _steps;
+    public IReadOnlyList<RecordOperator> Steps => _steps;
+
+    public bool Recombines => _steps.Exists(step => step.Recombine is not null);
 
     private static ErrorRule ReadErrorRule(OperatorSettings settings)
     {
@@ -68,12 +74,10 @@ internal sealed class OperatorList
     private static ContainerOperator ReadContainer(OperatorSettings settings, ErrorRule onError)
     {
         var format = settings.GetWord("format", "auto", "docker", "crio", "containerd");
-        if (!ByteSize.TryParse(settings.GetText("max_log_size", "0"), out var size, out var problem))
-            throw settings.Refuse($"max_log_size: {problem}");
         settings.GetWord("parse_from", "body");
         return new ContainerOperator(format != "docker", format is "auto" or "docker",
             settings.GetSwitch("add_metadata_from_filepath", unsaid: true),
-            size.Bytes > 0 ? size.Bytes : long.MaxValue, onError);
+            settings.GetSizeLimit("max_log_size"), onError);
     }
 
     private static RecordStep CreateStep(string type, OperatorSettings settings, TimeProvider time) => type switch
@@ -93,7 +97,6 @@ internal sealed class OperatorList
 
     private static string RemedyOf(string type) => type switch
     {
-        "recombine" => "use the container operator for partial container lines, or the multiline block for other lines",
         "filter" or "router" => OperatorSettings.UseOttl,
         "csv_parser" => "use ParseCSV in otelcol.processor.transform",
         "key_value_parser" => "use ParseKeyValue in otelcol.processor.transform",

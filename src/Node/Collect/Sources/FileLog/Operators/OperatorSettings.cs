@@ -1,3 +1,4 @@
+using System.Globalization;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Text;
 
@@ -57,6 +58,22 @@ internal sealed class OperatorSettings(string place, ObjectValue fields)
         BoolValue truth => truth.Value,
         _ => throw Refuse($"{key} must be true or false"),
     };
+
+    /// <summary>Reads a limit on a number. 0 means no limit.</summary>
+    public long GetLimit(string key, long unsaid)
+    {
+        if (Find(key) is null) return unsaid;
+        if (!long.TryParse(GetText(key), NumberStyles.None, CultureInfo.InvariantCulture, out var limit))
+            throw Refuse($"{key} must be a whole number");
+        return limit > 0 ? limit : long.MaxValue;
+    }
+
+    /// <summary>Reads a limit in bytes. 0, the default, means no limit.</summary>
+    public long GetSizeLimit(string key)
+    {
+        if (!ByteSize.TryParse(GetText(key, "0"), out var size, out var problem)) throw Refuse($"{key}: {problem}");
+        return size.Bytes > 0 ? size.Bytes : long.MaxValue;
+    }
 
     /// <inheritdoc cref="GetText"/>
     public RecordField GetField(string key, string? unsaid = null) => RecordField.Parse(GetText(key, unsaid))

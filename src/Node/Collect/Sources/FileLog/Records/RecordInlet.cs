@@ -43,7 +43,6 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
 
     private const int HeldBytesFirst = 4096;
     private const int HeldLinesFirst = 16;
-    private const string PathLabel = "filename";
 
     private readonly TelemetryFanOut _next = new(() => owner.Setting.Output);
     private RecordSetting _setting = owner.Setting;
@@ -132,10 +131,10 @@ internal sealed class RecordInlet(RecordReceiver owner, TimeProvider time) : ILo
         dropped = 0;
         if (count > 0)
         {
-            _file ??= new RecordOrigin(
-                lines[0].Labels.TryGet(PathLabel, out var path) ? path : "", _setting.Plan.Attributes);
+            _file ??= RecordOrigin.Create(lines[0].Labels, _setting.Plan.Attributes);
             var maker = new RecordMaker(_setting.Plan, _file, writer, owner.Events) { IsBacklog = _isBacklog };
             _joiner.Join(lines, count, maker);
+            maker.Finish();
             dropped = maker.Dropped;
         }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Weir.Node.OperatingSystem.Linux;
+using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Patterns;
 using Weir.Routing.Pipeline.Ottl;
@@ -81,6 +82,10 @@ internal sealed class RecordOrigin
     /// <summary>The resource plus the pod and container attributes from the path. Null if the path is not a kubelet log
     /// path.</summary>
     public AttributeSet? OfPod { get; }
+
+    /// <param name="labels">The labels that the file source has given a line.</param>
+    public static RecordOrigin Create(LabelSet labels, FileAttributeOptions options) =>
+        new(labels.TryGet("filename", out var path) ? path : "", options);
 
     private static Dictionary<string, object?> Describe(string path, FileAttributeOptions options)
     {
