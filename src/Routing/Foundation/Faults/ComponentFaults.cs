@@ -65,6 +65,15 @@ internal static class ComponentFaults
             + "which they are read, set action_on_failure to skip",
     };
 
+    public static readonly FaultKind JsonKeyUnquoted = new("component.json_key_unquoted", FaultLevel.Note)
+    {
+        Meaning = "Lines have a key with a dot, which an expression of a json stage reads as a path into a nested "
+            + "object. The note lasts five minutes after the last such line.",
+        Cause = "the json stage extracts nothing by {subject} from lines that have the single key {key}",
+        Remedy = "quote the key within the expression: \"{escaped}\"",
+        PromtailRemedy = "quote the key within the expression: '{expression}'",
+    };
+
     public static readonly FaultKind Lagging = new("source.lagging", FaultLevel.Error)
     {
         Meaning = "Data that the source saw a minute ago is still unread, and the unread amount has not fallen. It "

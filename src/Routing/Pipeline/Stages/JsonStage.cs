@@ -2,6 +2,7 @@ using System.Buffers;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Json;
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 
@@ -41,12 +42,19 @@ public sealed record JsonOptions : IStageOptions, IValidated
     internal static void CheckExpression(string argument, string expression, OptionProblems problems)
     {
         var hint = expression.Length <= JmesParser.LengthMax && UnquotedKeys.Quote(expression) is { } quoted
-            ? $"to extract the key, quote it: `{quoted}`" : null;
+            ? AdviseQuotes(expression, quoted) : null;
         var isCompiled = JmesPath.TryCompile(expression, out _, out var error, out var isLateInGo);
         if (isLateInGo) problems.AddUnusable(argument, $"nothing is extracted by {error}");
         else if (!isCompiled) problems.Add(argument, error, hint);
         else if (hint is not null)
             problems.Warn(argument, $"JMESPath reads \"{expression}\" as arithmetic, not as a key", hint);
+    }
+
+    private static string AdviseQuotes(string expression, string quoted)
+    {
+        var dotted = UnquotedKeys.MayBeDottedKey(expression)
+            ? $", or `\"{expression}\"` if the dots are part of the key" : "";
+        return $"to extract the key, quote it: `{quoted}`{dotted}; in YAML, write ' instead of the backticks";
     }
 
     /// <returns>Null for an invalid expression that Promtail and Alloy accept at startup and then fail to evaluate on
@@ -70,7 +78,8 @@ public sealed record JsonOptions : IStageOptions, IValidated
             else searches.Add((slot, path));
         }
 
-        var paths = JsonPaths.Build(plain.Select(pair => pair.Path));
+        var dotted = ListDottedKeys([.. plain.Select(pair => pair.Path)]);
+        var paths = JsonPaths.Build(plain.Select(pair => pair.Path).Concat(dotted.Select(pair => pair.Joined)));
         return new JsonStage(new JsonPlan(
             Source is null ? -1 : compiler.Slots.Add(Source),
             paths,
@@ -78,9 +87,47 @@ public sealed record JsonOptions : IStageOptions, IValidated
             [.. searches],
             Regex.Length == 0 ? null : GoRegex.Compile(Regex),
             DropMalformed ? compiler.Dropped("malformed_json") : null,
-            compiler.Failed("json", "malformed")));
+            compiler.Failed("json", "malformed"))
+        {
+            DottedKeys =
+            [
+                .. dotted.Select(pair => new DottedKey(
+                    paths.LeafOf(pair.Path), paths.LeafOf(pair.Joined), CreateNote(pair.Path, pair.Joined))),
+            ],
+            ReportFault = compiler.ReportFault,
+        });
+    }
+
+    /// <summary>Lists the paths that would be meant if the last dots of a path were part of a key, unless the stage
+    /// extracts those too.</summary>
+    private static List<(string[] Path, string[] Joined)> ListDottedKeys(List<string[]> paths)
+    {
+        var found = new List<(string[] Path, string[] Joined)>();
+        foreach (var path in paths)
+        {
+            for (var kept = 0; kept < path.Length - 1; kept++)
+            {
+                string[] joined = [.. path[..kept], string.Join('.', path[kept..])];
+                if (!paths.Exists(other => other.SequenceEqual(joined))) found.Add((path, joined));
+            }
+        }
+
+        return found;
+    }
+
+    private static Fault CreateNote(string[] path, string[] joined)
+    {
+        var expression = UnquotedKeys.Write(joined);
+        return ComponentFaults.JsonKeyUnquoted.Create(UnquotedKeys.Write(path)).With("key", joined[^1])
+            .With("expression", expression).With("escaped", expression.Replace("\"", "\\\"", StringComparison.Ordinal));
     }
 }
+
+/// <summary>A key with dots that an expression misses, because JMESPath reads each dot as a step into an object.
+/// </summary>
+/// <param name="PathLeaf">The index of the expression's token in the scanner's result.</param>
+/// <param name="KeyLeaf">The index of the key's token.</param>
+internal sealed record DottedKey(int PathLeaf, int KeyLeaf, Fault Note);
 
 /// <param name="Source">Slot to read, -1 for the line.</param>
 /// <param name="Plain">For each expression that is a plain key or dotted path: its slot, and the index of its token in
@@ -91,7 +138,12 @@ public sealed record JsonOptions : IStageOptions, IValidated
 /// <param name="Dropped">Null if malformed lines pass unchanged.</param>
 internal sealed record JsonPlan(
     int Source, JsonPaths Paths, (int Slot, int Leaf)[] Plain, (int Slot, JmesPath Search)[] Searches,
-    GoRegex? Keys, DropCounter? Dropped, Metric Failed);
+    GoRegex? Keys, DropCounter? Dropped, Metric Failed)
+{
+    public required DottedKey[] DottedKeys { get; init; }
+
+    public required Action<Fault> ReportFault { get; init; }
+}
 
 /// <summary>Extracts all wanted keys of a JSON line in one pass. A value is only copied if it has to be unescaped or
 /// reformatted.</summary>
@@ -104,12 +156,17 @@ internal sealed class JsonStage(JsonPlan plan) : Stage
         var keys = new JsonKeys();
         var (kept, malformed) = (0, 0);
         var live = batch.Live;
+        Fault? note = null;
         foreach (var entry in live)
         {
-            if (batch.TryInput(entry, plan.Source, out var input) && !TryExtract(batch, entry, input, found, keys))
+            if (batch.TryInput(entry, plan.Source, out var input))
             {
-                malformed++;
-                if (plan.Dropped is not null) continue;
+                if (TryExtract(batch, entry, input, found, keys)) note ??= FindMissedKey(found);
+                else
+                {
+                    malformed++;
+                    if (plan.Dropped is not null) continue;
+                }
             }
 
             live[kept++] = entry;
@@ -118,6 +175,14 @@ internal sealed class JsonStage(JsonPlan plan) : Stage
         ArrayPool<JsonToken>.Shared.Return(tokens);
         if (plan.Dropped is { } dropped) batch.Truncate(kept, dropped);
         else if (malformed > 0) plan.Failed.Add(malformed);
+        if (note is not null) plan.ReportFault(note);
+    }
+
+    private Fault? FindMissedKey(ReadOnlySpan<JsonToken> tokens)
+    {
+        foreach (var (path, key, note) in plan.DottedKeys)
+            if (tokens[path].Kind == JsonTokenKind.Missing && tokens[key].Kind != JsonTokenKind.Missing) return note;
+        return null;
     }
 
     private bool TryExtract(
