@@ -52,10 +52,11 @@ internal static class RiskyLabels
         "information", "debug", "trace",
     };
 
-    /// <summary>Whether a label's source is a severity or a word for a line's text, and so was probably meant as a
-    /// constant.</summary>
+    /// <summary>Whether a label's source is a severity, a truth value or a word for a line's text, and so was probably
+    /// meant as a constant.</summary>
     public static bool IsText(string source) =>
-        Levels.Contains(source) || ReasonForField(source) == Kinds[^1].Reason;
+        source.ToLowerInvariant() is "true" or "false" or "yes" or "no" or "0" or "1"
+        || Levels.Contains(source) || ReasonForField(source) == Kinds[^1].Reason;
 
     /// <summary>Like <see cref="ReasonFor"/>, for the name of a field that a stage has extracted from a line.</summary>
     public static string? ReasonForField(string name) => IsStack(name) ? Kinds[^1].Reason : ReasonFor(name);

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Diagnostics;
 using Weir.Routing.Configuration.Loading;
+using Weir.Routing.Configuration.Recovery;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Text;
 
@@ -50,6 +51,14 @@ internal sealed partial class DisplaySchema
         schema.Add(ModuleBlocks.Argument, "default", OptionKind.Unknown);
         schema.Add(ModuleBlocks.Foreach, "collection", OptionKind.Unknown);
         schema.Add("", ModuleBlocks.Export, OptionKind.Unknown);
+        // Weir accepts these with a warning that quotes them. They are paths, durations and labels.
+        foreach (var foreign in ForeignStatement.All.Where(foreign => foreign.Verdict != ForeignVerdict.Refused))
+        {
+            var kind = foreign.Verdict == ForeignVerdict.Ignored ? OptionKind.Plain
+                : schema._kinds.GetValueOrDefault((foreign.Block, foreign.Hint), OptionKind.Unknown);
+            if (kind <= OptionKind.Plain) schema._kinds.TryAdd((foreign.Block, foreign.Name), kind);
+        }
+
         return schema;
     }
 

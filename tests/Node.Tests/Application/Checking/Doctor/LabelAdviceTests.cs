@@ -17,6 +17,8 @@ public sealed class LabelAdviceTests
     [InlineData("stack = \"\"", 1)]
     [InlineData("details = \"stack\"", 1)]
     [InlineData("stack = \"project\"", 0)]
+    [InlineData("error = \"true\"", 0)]
+    [InlineData("error = \"\"", 1)]
     public void The_field_stack_of_a_line_is_a_stack_trace(string values, int warnings) => Assert.Equal(
         warnings, FindHints($$"""
             loki.process "p" {
