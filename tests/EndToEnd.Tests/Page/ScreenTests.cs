@@ -285,6 +285,7 @@ public sealed class ScreenTests(PageTrial trial) : IClassFixture<PageTrial>, IAs
     [Theory]
     [InlineData("", "docker compose exec weir sh -c")]
     [InlineData("docker%20exec%200123456789ab%20cat%20%2Fdata%2Ftoken", "docker exec 0123456789ab cat /data/token")]
+    [InlineData("docker%20exec%200123456789ab%20cat%20%2Fdata%2Ftoken", "use the name of Weir's container")]
     public async Task The_sign_in_page_is_centred_and_names_Weir_and_the_command_that_prints_a_generated_token(
         string header, string command)
     {

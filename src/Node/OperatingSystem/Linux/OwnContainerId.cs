@@ -5,13 +5,15 @@ internal static class OwnContainerId
 {
     private const int IdLength = 64;
     private const string ContainersFolder = "/containers/";
+    private const string CgroupFile = "/proc/self/cgroup";
 
     /// <returns>The id; "" outside of a container.</returns>
     public static string Read()
     {
         try
         {
-            return Find(File.ReadAllText("/proc/self/mountinfo"));
+            var cgroups = File.Exists(CgroupFile) ? File.ReadAllBytes(CgroupFile) : [];
+            return Find(File.ReadAllText("/proc/self/mountinfo"), cgroups);
         }
         catch (IOException)
         {
@@ -23,12 +25,21 @@ internal static class OwnContainerId
         }
     }
 
-    /// <summary>Finds the container's id in the mount table. Docker mounts <c>/etc/hostname</c> from the container's
-    /// own folder, whichever cgroup version is in use.</summary>
+    /// <summary>Docker mounts <c>/etc/hostname</c> from the container's folder, whichever cgroup version is in use. A
+    /// container that shares another's network gets that one's files, so the cgroup wins if it shows an id.</summary>
     /// <param name="mountInfo">The text of <c>/proc/self/mountinfo</c>; on the host it names other containers' folders
     /// as mount points, which do not count.</param>
+    /// <param name="cgroups">The text of <c>/proc/self/cgroup</c>. It has no id in a private cgroup namespace.</param>
     /// <returns>The id; "" when there is none.</returns>
-    public static string Find(string mountInfo)
+    public static string Find(string mountInfo, ReadOnlySpan<byte> cgroups)
+    {
+        var ofMounts = FindInMounts(mountInfo);
+        if (ofMounts.Length == 0) return "";
+        var ofCgroup = ContainerIds.Find(cgroups);
+        return ofCgroup.Length > 0 ? ofCgroup : ofMounts;
+    }
+
+    private static string FindInMounts(string mountInfo)
     {
         foreach (var line in mountInfo.Split('\n'))
         {

@@ -46,7 +46,7 @@ internal sealed class MountSelection
     [
         "/snap", "/var/lib/snapd/snap", "/var/lib/kubelet/pods", "/var/lib/kubelet/plugins",
         "/var/lib/containers/storage", "/var/lib/docker/containers", "/var/lib/docker/overlay2", "/var/lib/docker/zfs",
-        "/var/lib/docker/devicemapper",
+        "/var/lib/docker/devicemapper", "/var/lib/docker/rootfs",
     ];
 
     /// <param name="own">The mounts of this process.</param>

@@ -22,6 +22,7 @@ public sealed class MountSelectionTests
         12 1 8:33 / /mnt/archive ro - ext4 /dev/sdc1 ro
         13 1 0:50 / /mnt/share rw - nfs4 nas:/share rw
         14 1 0:51 / /tmp/small rw - tmpfs small rw
+        16 1 0:52 / /var/lib/docker/rootfs/zfs/a rw - zfs tank/containerd/1 rw
         """;
 
     [Fact]

@@ -124,6 +124,9 @@ function GeneratedToken({ command }) {
     return html`
       <p>No token is configured, so Weir has generated one. It stays valid across restarts. This command prints it:</p>
       <p><code>${command}</code></p>
+      ${/^(docker|podman) exec /.test(command) && html`
+        <p>If Weir shares the network of another container, the id can be that container's.
+          ${' '}Then use the name of Weir's container instead.</p>`}
       <p>To use your own, start the node with <code>WEIR_TOKEN</code> or <code>--server.http.token-file</code>.</p>`;
   }
   return html`
