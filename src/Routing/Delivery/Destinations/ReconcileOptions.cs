@@ -31,7 +31,7 @@ public sealed record ReconcileOptions : IValidated
 
     /// <summary>Whether streams with old lines or a high rate are sent in requests of their own. Loki reports an error
     /// only for the last stream of a request, so it could otherwise reject their lines unnoticed. Turn it off for an
-    /// endpoint that reports every error, such as VictoriaLogs.</summary>
+    /// endpoint whose response does not depend on the order of streams, such as VictoriaLogs.</summary>
     [Argument("prove")]
     public bool Prove { get; init; } = true;
 
