@@ -38,6 +38,15 @@ public sealed record ScrapeTarget(
 {
     private const string ParameterPrefix = "__param_";
 
+    /// <summary>Overrides the job's <c>scrape_native_histograms</c>, unless it is null.</summary>
+    public bool? ScrapesNativeHistograms { get; init; }
+
+    /// <summary>Overrides the job's <c>scrape_classic_histograms</c>, unless it is null.</summary>
+    public bool? ScrapesClassicHistograms { get; init; }
+
+    /// <summary>Overrides the job's <c>convert_classic_histograms_to_nhcb</c>, unless it is null.</summary>
+    public bool? ConvertsClassicHistograms { get; init; }
+
     /// <summary>The URL for logs and the status.</summary>
     internal DisplayUrl Shown => new(Url.AbsoluteUri);
 
@@ -65,9 +74,16 @@ public sealed record ScrapeTarget(
         var text = $"{scheme}://{address}{Escape(path)}{QueryOf(labels, defaults)}";
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url) && problem.Length == 0)
             problem = $"{new DisplayUrl(text)} is not an address: check the host and the port in __address__";
+        var native = ReadSwitch(labels, "__scrape_native_histograms__", ref problem);
+        var classic = ReadSwitch(labels, "__always_scrape_classic_histograms__", ref problem);
+        var converts = ReadSwitch(labels, "__convert_classic_histograms_to_nhcb__", ref problem);
         if (problem.Length > 0) return null;
-        return new ScrapeTarget(
-            address, path, url!, PublicLabels(labels, address, defaults, sets), interval, timeout);
+        return new ScrapeTarget(address, path, url!, PublicLabels(labels, address, defaults, sets), interval, timeout)
+        {
+            ScrapesNativeHistograms = native,
+            ScrapesClassicHistograms = classic,
+            ConvertsClassicHistograms = converts,
+        };
     }
 
     private static LabelSet PublicLabels(
@@ -92,6 +108,17 @@ public sealed record ScrapeTarget(
             return time;
         if (problem.Length == 0) problem = $"{name} is \"{text}\", not a duration such as \"15s\"";
         return other;
+    }
+
+    /// <summary>Reads a label with the spellings of Go's <c>strconv.ParseBool</c>.</summary>
+    /// <returns>Null if the label is not set or invalid.</returns>
+    private static bool? ReadSwitch(IReadOnlyDictionary<string, string> labels, string name, ref string problem)
+    {
+        var text = labels.GetValueOrDefault(name, "");
+        if (text is "1" or "t" or "T" or "true" or "TRUE" or "True") return true;
+        if (text is "0" or "f" or "F" or "false" or "FALSE" or "False") return false;
+        if (text.Length > 0 && problem.Length == 0) problem = $"{name} is \"{text}\", not \"true\" or \"false\"";
+        return null;
     }
 
     private static string Escape(string path) =>
