@@ -37,7 +37,7 @@ internal sealed class EngineTransport(HttpClient http)
     {
         var said = answer.Content.Headers.ContentType?.MediaType == "application/json"
             ? await ReadMessageAsync(answer.Content, cancel) : null;
-        var reason = EchoedSecrets.Hide(said ?? answer.ReasonPhrase ?? "", answer);
+        var reason = EchoedSecrets.Hide(said ?? answer.ReasonPhrase ?? "", answer) + RedirectText.Of(answer);
         return new DockerException($"{asked}: {(int)answer.StatusCode} {reason}", answer.StatusCode)
         {
             IsOfEngine = said is not null,

@@ -61,7 +61,7 @@ public sealed class LokiQueryClient(LokiServerOptions options, HttpClientOptions
         if (response.StatusCode != HttpStatusCode.OK)
         {
             var text = await LokiServer.ReadTextAsync(response, cancel);
-            var shown = EchoedSecrets.Hide(text, response, _server.Url.Query);
+            var shown = EchoedSecrets.Hide(text, response, _server.Url.Query) + RedirectText.Of(response);
             return new QueryAnswer(QueryOutcome.Answered, status, shown, default);
         }
 

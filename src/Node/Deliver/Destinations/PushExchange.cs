@@ -64,6 +64,9 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
             if (answer.Status == 404) answer = answer with { Failure = ExplainNotFound(response) };
             if (answer.Status == 403 && request.Options.TryGetValue(Transport.ForwardingProxy, out var forwarder))
                 answer = answer with { Failure = EndpointFaults.ForbiddenViaProxy, Proxy = forwarder };
+            if (RedirectText.IsDeniedElsewhere(response))
+                answer = answer with { Failure = answer.Failure ?? EndpointFaults.WrongUrl };
+            if (RedirectText.Of(response) is { Length: > 0 } redirect) answer = answer with { Redirect = redirect };
             return request.Options.TryGetValue(ConnectionsHandler.RemoteAddress, out var address)
                 ? answer with { Address = address } : answer;
         }
@@ -84,7 +87,8 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
             cancel.ThrowIfCancellationRequested();
             // If sending the body has begun, report a plain timeout even if a connection attempt is still pending: the
             // request may have used another connection.
-            if (content.HasBegun) return Failed(content, _server.TimedOut) with { Failure = EndpointFaults.Timeout };
+            var timedOut = _server.TimedOut + RedirectText.Of(late);
+            if (content.HasBegun) return Failed(content, timedOut) with { Failure = EndpointFaults.Timeout };
             var proxy = FailureText.Find<UnconnectedException>(late)?.Proxy;
             return Failed(content, AddIgnoredProxy(FailureText.AddStep(_server.TimedOut, late))) with
             {

@@ -70,7 +70,7 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
             var (reason, hasNoFile) = ReadError(answer, bytes);
             throw new CollectorException(
                 hasNoFile ? RolloutFaults.NoRemoteFile : RolloutFaults.ServerFails, Shown(options),
-                $"returned {(int)answer.StatusCode} {EchoedSecrets.Hide(reason, answer)}");
+                $"returned {(int)answer.StatusCode} {EchoedSecrets.Hide(reason, answer)}{RedirectText.Of(answer)}");
         }
     }
 

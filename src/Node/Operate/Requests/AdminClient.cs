@@ -171,7 +171,7 @@ internal sealed class AdminClient(HttpClient http, Screen screen, TextWriter err
             }
 
             throw new AdminRefusalException(ExplainChallenge(answer)
-                ?? $"the node at {http.BaseAddress} returned {(int)answer.StatusCode}: {text}")
+                ?? $"the node at {http.BaseAddress} returned {(int)answer.StatusCode}{RedirectText.Of(answer)}: {text}")
             {
                 IsTemporary = answer.StatusCode >= HttpStatusCode.InternalServerError,
             };

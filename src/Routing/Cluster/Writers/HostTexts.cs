@@ -17,7 +17,7 @@ internal static partial class HostTexts
     private const string Withheld = "the response also concerns other hosts, so it is only in the writer's log";
 
     private static readonly string[] SharedFacts =
-        ["status", "is_loki", "is_otlp", "is_format", "needs_tenant", "path", LaneErrors.FirstFailure];
+        ["status", "is_loki", "is_otlp", "is_format", "is_numeric", "needs_tenant", "path", LaneErrors.FirstFailure];
 
     public static LaneTrouble Of(LaneStatus trouble, DateTimeOffset now)
     {

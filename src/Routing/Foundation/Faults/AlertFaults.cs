@@ -64,11 +64,11 @@ internal static class AlertFaults
     public static readonly FaultKind ReceiverFailing = new("alert.receiver_failing", FaultLevel.Warning)
     {
         Meaning = "A receiver is unreachable or rejects messages. Weir retries with backoff.",
-        Cause = "the receiver {subject} [[returned status {status}]][[{proxied:if}, or its proxy did]]"
-            + "[[is unreachable: {error}]][[did not respond in {timeout:time}]]",
+        Cause = "the receiver {subject} [[returned status {status}]][[ {redirect}]]"
+            + "[[{proxied:if}, or its proxy did]][[is unreachable: {error}]][[did not respond in {timeout:time}]]",
         Remedy = "[[{container_loopback:if}in a container, localhost is Weir's own container or pod, so use the name "
             + "of the receiver's service, or an address of its host; ]]"
-            + "check its URL and credentials, then run `weir alerts test`",
+            + "check its URL[[{redirect:unless} and credentials]], then run `weir alerts test`",
     };
 
     public static readonly FaultKind Rejected = new("alert.rejected", FaultLevel.Warning)

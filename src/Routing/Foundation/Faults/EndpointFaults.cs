@@ -208,7 +208,8 @@ internal static class EndpointFaults
     {
         Meaning = "The tenant id in the endpoint's configuration is invalid.",
         Cause = "{answer}",
-        Remedy = "correct the endpoint's tenant id, then `weir reload`",
+        Remedy = "correct the endpoint's tenant id[[{is_numeric:if}, which must be a number or two, such as 12 or "
+            + "12:34]], then `weir reload`",
         Runbook = RefusesNode,
     };
 

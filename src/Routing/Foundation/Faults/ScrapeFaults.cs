@@ -21,7 +21,8 @@ internal static class ScrapeFaults
     {
         Meaning = "A target responds with a status other than 200.",
         Cause = "a target cannot be scraped: {subject}: {error}",
-        Remedy = "check {own_metrics_path}, the credentials and the target's log",
+        Remedy = "[[{redirected:unless}check {own_metrics_path}, the credentials and the target's log]]"
+            + "[[{redirected:if}scrape the address of the redirect directly, or let the target answer by itself]]",
     };
 
     public static readonly FaultKind InvalidResponse = new("scrape.invalid_response", FaultLevel.Warning)

@@ -69,6 +69,9 @@ public readonly record struct PushAnswer(PushOutcome Outcome, int Status, TimeSp
     /// connection, if it is known.</summary>
     internal string? Address { get; init; }
 
+    /// <summary>The text about a redirect that follows the response in messages; null if there was none.</summary>
+    internal string? Redirect { get; init; }
+
     /// <summary>With a 400: the subject and date of the client certificate, if there is one.</summary>
     internal string? ClientCertificate { get; init; }
 

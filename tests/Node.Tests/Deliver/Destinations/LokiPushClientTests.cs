@@ -39,6 +39,47 @@ public sealed class LokiPushClientTests
     }
 
     [Fact]
+    public void A_tenant_that_must_be_a_number_is_not_blamed_on_a_gateway()
+    {
+        var answer = new PushAnswer(PushOutcome.Answered, 400, default, "cannot parse accountID from \"shop\"");
+
+        var fault = AnswerFaults.Create(new LaneKey("loki.write.out", "", "shop", 0), answer);
+
+        Assert.Equal(("endpoint.invalid_tenant", "true"), (fault.Code, fault["is_numeric"]));
+    }
+
+    [Theory]
+    [InlineData(307, 401, "endpoint.wrong_url")]
+    [InlineData(307, 503, "endpoint.server_error")]
+    [InlineData(302, 204, "endpoint.wrong_url")]
+    [InlineData(307, 0, "endpoint.connection_refused")]
+    public async Task A_failure_after_a_redirect_names_its_address(int redirect, int status, string code)
+    {
+        await using var other = await LoopbackServer.StartAsync(context =>
+        {
+            context.Response.StatusCode = status;
+            return Task.CompletedTask;
+        });
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var address = $"http://127.0.0.1:{(status == 0 ? ((IPEndPoint)closed.LocalEndPoint!).Port : other.Port)}";
+        await using var server = await LoopbackServer.StartAsync(context =>
+        {
+            context.Response.StatusCode = redirect;
+            context.Response.Headers.Location = $"{address}/push?token=sesame";
+            return Task.CompletedTask;
+        });
+        using var client = Client(server.Url, new());
+
+        var answer = await client.PushAsync(Body, "", default);
+
+        var fault = AnswerFaults.Create(new LaneKey("loki.write.out", "", "", 0), answer);
+        Assert.Equal(code, fault.Code);
+        Assert.Contains($"redirect to {address}", fault["answer"], StringComparison.Ordinal);
+        Assert.DoesNotContain("sesame", fault.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_push_carries_the_pieces_in_order_and_the_headers_that_Loki_expects()
     {
         await using var server = await LoopbackServer.StartAsync();

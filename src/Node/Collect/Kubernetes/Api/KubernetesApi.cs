@@ -271,7 +271,8 @@ internal sealed class KubernetesApi(
             {
                 var reason = ReasonOf(EchoedSecrets.Hide(await answer.Content.ReadAsStringAsync(cancel), answer));
                 throw new KubernetesException(
-                    $"{Asked(path, method)}: {(int)answer.StatusCode} {reason}", answer.StatusCode);
+                    $"{Asked(path, method)}: {(int)answer.StatusCode} {reason}{RedirectText.Of(answer)}",
+                    answer.StatusCode);
             }
         }
         catch (HttpRequestException fault)

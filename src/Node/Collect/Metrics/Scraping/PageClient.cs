@@ -40,6 +40,9 @@ internal enum ScrapeFailure
 /// <param name="Problem">The error message, or "" on success.</param>
 internal readonly record struct PageAnswer(ExpositionFormat Format, ScrapeFailure Failure, string Problem)
 {
+    /// <summary>Whether a redirect is the cause: it was not followed, or it has removed the credentials.</summary>
+    public bool IsRedirected { get; init; }
+
     public static PageAnswer Failed(ScrapeFailure failure, string problem) => new(default, failure, problem);
 }
 
@@ -121,9 +124,7 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
     {
         using var request = RequestFor(target, options);
         using var answer = await _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
-        if (answer.StatusCode != HttpStatusCode.OK)
-            return PageAnswer.Failed(ScrapeFailure.Status,
-                $"server returned HTTP status {(int)answer.StatusCode} {answer.ReasonPhrase}".TrimEnd());
+        if (answer.StatusCode != HttpStatusCode.OK) return DescribeStatus(answer);
         await using var body = await answer.Content.ReadAsStreamAsync(cancel);
         var isCompressed = answer.Content.Headers.ContentEncoding.Contains("gzip", StringComparer.OrdinalIgnoreCase);
         await using var plain = isCompressed ? new GZipStream(body, CompressionMode.Decompress) : body;
@@ -133,8 +134,17 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         var format = FormatOf(answer.Content.Headers.ContentType, options.ScrapeFallbackProtocol);
         if (format != ExpositionFormat.Protobuf && !page.Written.IsEmpty && page.Written[0] == (byte)'<')
             return PageAnswer.Failed(ScrapeFailure.Page,
-                "the response is a web page, not metrics: check metrics_path and the port");
+                $"the response is a web page{RedirectText.Of(answer)}, not metrics: check metrics_path and the port");
         return new PageAnswer(format, ScrapeFailure.None, "");
+    }
+
+    private static PageAnswer DescribeStatus(HttpResponseMessage answer)
+    {
+        var status = $"server returned HTTP status {(int)answer.StatusCode} {answer.ReasonPhrase}".TrimEnd();
+        return PageAnswer.Failed(ScrapeFailure.Status, status + RedirectText.Of(answer)) with
+        {
+            IsRedirected = (int)answer.StatusCode / 100 == 3 || RedirectText.IsDeniedElsewhere(answer),
+        };
     }
 
     private static HttpRequestMessage RequestFor(ScrapeTarget target, ScrapeOptions options)

@@ -159,7 +159,7 @@ internal sealed class TargetScraper(
             : await job.Client.FetchAsync(target, job.Options, page, cancel);
         _isFetching = false;
         samples.Begin(at.ToUnixTimeMilliseconds());
-        if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, at, samples);
+        if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, target, at, samples);
         var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
         if (answer.Failure == ScrapeFailure.None) samples.Claim(handover);
         // A target that discovery removed and then added again may still have old series that wait for a replacement
@@ -230,18 +230,20 @@ internal sealed class TargetScraper(
     }
 
     private PageAnswer Read(
-        TargetPage page, PageAnswer answer, ScrapeOptions options, DateTimeOffset at, TargetSamples samples)
+        TargetPage page, PageAnswer answer, ScrapeOptions options, ScrapeTarget target, DateTimeOffset at,
+        TargetSamples samples)
     {
+        var keepsClassic = target.ScrapesClassicHistograms ?? options.ScrapeClassicHistograms;
         var reading = new PageOptions(at.ToUnixTimeMilliseconds())
         {
             HonorsTimestamps = options.HonorTimestamps,
-            ReadsNativeHistograms = options.ReadsNativeHistograms,
+            ReadsNativeHistograms = target.ScrapesNativeHistograms ?? options.ReadsNativeHistograms,
             HistogramBucketsMax = options.NativeHistogramBucketLimit,
             HistogramFactorMin = options.NativeHistogramMinBucketFactor,
-            ReadsClassicBesideNative = options.ScrapeClassicHistograms,
+            ReadsClassicBesideNative = keepsClassic,
         };
-        var histograms = options.ConvertClassicHistogramsToNhcb
-            ? new ClassicHistograms(samples, options.ScrapeClassicHistograms) : null;
+        var converts = target.ConvertsClassicHistograms ?? options.ConvertClassicHistogramsToNhcb;
+        var histograms = converts ? new ClassicHistograms(samples, keepsClassic) : null;
         var sink = histograms ?? (ISampleSink)samples;
         var starts = options.StartTimestampZeroIngestion && answer.Format == ExpositionFormat.OpenMetrics
             ? new StartTimes(sink) : null;
@@ -293,7 +295,7 @@ internal sealed class TargetScraper(
             ScrapeFailure.Exporter => ScrapeFaults.ExporterFailed,
             _ => ScrapeFaults.Unreachable,
         };
-        return kind?.Create(target.Shown.ToString()).With("error", error);
+        return kind?.Create(target.Shown.ToString()).With("error", error).With("redirected", answer.IsRedirected);
     }
 
     private static string WarningOf(in ScrapeCounts counts)

@@ -175,7 +175,11 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         if (value.Length > 0) request.Headers.TryAddWithoutValidation(header, value);
         using var answer = await _http.SendAsync(request, cancel);
         if (!answer.IsSuccessStatusCode)
-            throw new CredentialException($"sigv4: {address} returned {(int)answer.StatusCode}");
+        {
+            throw new CredentialException(
+                $"sigv4: {address} returned {(int)answer.StatusCode}{RedirectText.Of(answer)}");
+        }
+
         return await answer.Content.ReadAsStringAsync(cancel);
     }
 

@@ -8,7 +8,8 @@ internal static class FailureText
 {
     public static string Of(Exception fault)
     {
-        if (Find<ClientCertificateException>(fault) is { } rejected) return rejected.Message;
+        if (Find<ClientCertificateException>(fault) is { } rejected)
+            return rejected.Message + RedirectText.Of(fault);
         var text = fault switch
         {
             ProxyException => fault.Message,
@@ -27,13 +28,14 @@ internal static class FailureText
                 text += text.Length == 0 ? message : ": " + message;
         }
 
-        return text;
+        return text + RedirectText.Of(fault);
     }
 
-    /// <summary>Appends to a timeout message the connection step that the request was waiting for. Adds nothing if it
+    /// <summary>Appends to a timeout message the connection step that the request was waiting for. Adds no step if it
     /// was waiting for the response.</summary>
     public static string AddStep(string timedOut, OperationCanceledException cancelled) =>
-        Find<UnconnectedException>(cancelled) is { } step ? $"{timedOut}: {step.Message}" : timedOut;
+        (Find<UnconnectedException>(cancelled) is { } step ? $"{timedOut}: {step.Message}" : timedOut)
+        + RedirectText.Of(cancelled);
 
     /// <returns>The outermost exception of this type; null if there is none.</returns>
     public static T? Find<T>(Exception? failure)

@@ -9,6 +9,9 @@ internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHand
     private const int RedirectsMax = 10;
 
     private static readonly HttpRequestOptionsKey<bool> LeftOriginKey = new("weir.left_origin");
+    private static readonly HttpRequestOptionsKey<bool> RedirectedKey = new("weir.redirected");
+
+    public static bool WasRedirected(HttpRequestMessage request) => request.Options.TryGetValue(RedirectedKey, out _);
 
     /// <summary>Whether a redirect has led away from the configured server, so that credentials must not be
     /// sent.</summary>
@@ -24,14 +27,25 @@ internal sealed class RedirectHandler(HttpMessageHandler inner) : DelegatingHand
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
         var origin = request.RequestUri!;
-        for (var followed = 0; ; followed++)
+        var response = await base.SendAsync(request, cancel);
+        for (var followed = 0; followed < RedirectsMax && Target(request, response) is { } target; followed++)
         {
-            var response = await base.SendAsync(request, cancel);
-            if (followed == RedirectsMax || Target(request, response) is not { } target) return response;
             response.Dispose();
             if (!IsSameServer(origin, target)) WithholdCredentials(request);
             request.RequestUri = target;
+            request.Options.Set(RedirectedKey, true);
+            try
+            {
+                response = await base.SendAsync(request, cancel);
+            }
+            catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+            {
+                RedirectText.AddTo(failure, target);
+                throw;
+            }
         }
+
+        return response;
     }
 
     private static Uri? Target(HttpRequestMessage request, HttpResponseMessage response)

@@ -41,9 +41,17 @@ internal sealed class RemoteText(TimeProvider time) : IDisposable
             using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
             if (tag.Length > 0 && answer.StatusCode == HttpStatusCode.NotModified) return (null, tag);
             if (answer.StatusCode != HttpStatusCode.OK)
-                throw new ComponentException($"{shown} returned {(int)answer.StatusCode} {answer.ReasonPhrase}");
+            {
+                throw new ComponentException(
+                    $"{shown} returned {(int)answer.StatusCode} {answer.ReasonPhrase}{RedirectText.Of(answer)}");
+            }
+
             if (accepts is not null && answer.Content.Headers.ContentType?.MediaType is var type && type != accepts)
-                throw new ComponentException($"{shown} returned {type ?? "no content type"}, expected {accepts}");
+            {
+                throw new ComponentException(
+                    $"{shown} returned {type ?? "no content type"}{RedirectText.Of(answer)}, expected {accepts}");
+            }
+
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
             var text = await FileContent.ReadAsync($"the response from {shown}", body, either.Token);
             return (Encoding.UTF8.GetString(text), answer.Headers.ETag?.ToString() ?? "");

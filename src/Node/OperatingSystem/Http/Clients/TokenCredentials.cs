@@ -50,7 +50,11 @@ internal abstract class TokenCredentials : Credentials
         HttpResponseMessage answer, CancellationToken cancel)
     {
         if (!answer.IsSuccessStatusCode)
-            throw new CredentialException($"{_name}: the token server returned {(int)answer.StatusCode}");
+        {
+            throw new CredentialException(
+                $"{_name}: the token server returned {(int)answer.StatusCode}{RedirectText.Of(answer)}");
+        }
+
         var body = await answer.Content.ReadAsByteArrayAsync(cancel);
         return Parse(body)
             // The text may hold the token, so the error does not quote it.

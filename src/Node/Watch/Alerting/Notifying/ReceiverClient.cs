@@ -47,6 +47,7 @@ internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
             if (response.IsSuccessStatusCode) return default;
             var status = (int)response.StatusCode;
             fault = fault.With("status", status).With("proxied", status is 403 or 407 or >= 500 && IsProxied(receiver));
+            fault = fault.With("redirect", HideUrl(receiver, RedirectText.Of(response, showsPath: false)).Trim());
             return new(fault, ReadRetryAfter(receiver, response.Headers));
         }
         catch (TemplateException failed)
@@ -88,10 +89,12 @@ internal sealed class ReceiverClient(TimeProvider time) : IReceiverClient
 
     /// <summary>Describes a failure without the URL's path and host, which can be a webhook's secret. A loopback host
     /// is shown.</summary>
-    public static string Describe(AlertReceiver receiver, Exception failure)
+    public static string Describe(AlertReceiver receiver, Exception failure) =>
+        HideUrl(receiver, FailureText.Of(failure));
+
+    private static string HideUrl(AlertReceiver receiver, string text)
     {
         var url = receiver.Url;
-        var text = FailureText.Of(failure);
         if (url.AbsolutePath.Length > 1) text = text.Replace(url.AbsolutePath, "/…", StringComparison.Ordinal);
         if (url.IsLoopback) return text;
         return text.Replace($"{url.Host}:{url.Port}", $"port {url.Port}", StringComparison.OrdinalIgnoreCase)

@@ -14,7 +14,9 @@ internal static class AnswerFaults
         var (kind, content) = (answer.Failure ?? Classify(lane, answer), FragmentKinds.Of(lane.Destination));
         var needsTenant = kind == EndpointFaults.Unauthorized && AnswerText.IsMissingTenant(answer.Detail)
             && (lane.Tenant.Length == 0 || answer.Status >= 500);
-        var fault = kind.Create().With(LaneErrors.Answer, LaneErrors.Describe(answer.Status, answer.Detail))
+        var fault = kind.Create()
+            .With(LaneErrors.Answer, LaneErrors.Describe(answer.Status, answer.Detail) + answer.Redirect)
+            .With("is_numeric", kind == EndpointFaults.InvalidTenant && AnswerText.NeedsNumericTenant(answer.Detail))
             .With("proxy", answer.Proxy)
             .With("address", answer.Address)
             .With("certificate", answer.ClientCertificate)
@@ -33,6 +35,7 @@ internal static class AnswerFaults
         _ when AnswerTable.IsMissingTenantError(answer) => EndpointFaults.Unauthorized,
         500 when lane.IsSetAside => EndpointFaults.StreamSetAside,
         >= 400 when AnswerText.IsInvalidTenant(answer.Detail) => EndpointFaults.InvalidTenant,
+        400 when AnswerText.NeedsNumericTenant(answer.Detail) => EndpointFaults.InvalidTenant,
         400 when AnswerText.IsWrongPath(answer.Detail) => EndpointFaults.WrongUrl,
         400 => EndpointFaults.GatewayRejects,
         401 or 403 => EndpointFaults.Unauthorized,

@@ -49,6 +49,10 @@ internal static class AnswerText
 
     public static bool IsInvalidTenant(string text) => HasAny(text, TenantWords) && !QuotesLabels(text);
 
+    /// <summary>Whether VictoriaLogs or VictoriaMetrics rejects a tenant that is not a number.</summary>
+    public static bool NeedsNumericTenant(string text) =>
+        HasAny(text, ["cannot parse accountID", "cannot parse projectID"]) && !QuotesLabels(text);
+
     /// <summary>Whether this is the response of a multi-tenant Loki, Mimir or Tempo to a push without a
     /// tenant.</summary>
     public static bool IsMissingTenant(string text) =>

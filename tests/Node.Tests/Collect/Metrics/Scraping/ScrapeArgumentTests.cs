@@ -5,6 +5,7 @@ using Weir.Node.Collect.Metrics.Exporters;
 using Weir.Node.Collect.Metrics.Scraping;
 using Weir.Node.Tests.Collect.Metrics.Exporters.Unix;
 using Weir.Node.Tests.Operate.Configuration;
+using Weir.Node.Tests.OperatingSystem.Http.Clients;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Protobuf;
 using Weir.Routing.Pipeline.Components;
@@ -102,6 +103,53 @@ public sealed class ScrapeArgumentTests
     }
 
     [Theory]
+    [InlineData("__convert_classic_histograms_to_nhcb__", "true", "", "schema -53", true)]
+    [InlineData("__convert_classic_histograms_to_nhcb__", "false", "convert_classic_histograms_to_nhcb = true",
+        "schema -53", false)]
+    [InlineData("__scrape_native_histograms__", "1", "scrape_protocols = [`PrometheusProto`]", "schema 0", true)]
+    [InlineData("__scrape_native_histograms__", "false", Native, "schema 0", false)]
+    [InlineData("__always_scrape_classic_histograms__", "True", Native, "h_bucket", true)]
+    public async Task A_label_of_the_target_overrides_how_histograms_are_read(
+        string label, string value, string arguments, string effect, bool isShown)
+    {
+        var without = await ObserveAsync(arguments, Classic);
+        var with = await ObserveAsync(arguments, Classic, label, value);
+
+        Assert.Equal(!isShown, without.Contains(effect, StringComparison.Ordinal));
+        Assert.Equal(isShown, with.Contains(effect, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("follow_redirects = false", false)]
+    public async Task A_scrape_that_fails_by_a_redirect_names_its_address(string arguments, bool isFollowed)
+    {
+        await using var leader = await LoopbackServer.StartAsync(context =>
+        {
+            context.Response.StatusCode = 403;
+            return Task.CompletedTask;
+        });
+        var address = $"http://127.0.0.1:{leader.Port}/metrics";
+        await using var rig = await ScrapeRig.StartAsync(
+            context =>
+            {
+                context.Response.Redirect(address, permanent: false, preserveMethod: true);
+                return Task.CompletedTask;
+            },
+            given => Options($"bearer_token = `t0ken`\n{arguments}") with
+            {
+                Targets = given.Targets, ForwardTo = given.ForwardTo,
+            });
+
+        await rig.ScrapeAsync();
+
+        var fault = (await rig.Host.ReportedAsync("scrape.rejected"))!;
+        Assert.Contains($"redirect to {address}", fault["error"], StringComparison.Ordinal);
+        Assert.Equal("true", fault["redirected"]);
+        Assert.Equal(isFollowed ? [0] : [], leader.Seen.Select(seen => seen.Headers.Authorization.Count));
+    }
+
+    [Theory]
     [InlineData("", "weir_test_total")]
     [InlineData("body_size_limit = `10B`", "the response is larger than 10B")]
     public async Task The_own_metrics_are_scraped_within_the_same_limit(string argument, string expected)
@@ -130,7 +178,8 @@ public sealed class ScrapeArgumentTests
         """);
 
     /// <summary>All that can be seen of a scrape of the page, and of a second one that finds nothing.</summary>
-    private static async Task<string> ObserveAsync(string arguments, string page)
+    private static async Task<string> ObserveAsync(
+        string arguments, string page, string label = "__unused__", string value = "")
     {
         var (seen, pages) = (new Observer(), new ConcurrentQueue<string>([page]));
         await using var rig = await ScrapeRig.StartAsync(
@@ -139,7 +188,7 @@ public sealed class ScrapeArgumentTests
             {
                 Targets = [new Dictionary<string, string>
                 {
-                    ["__address__"] = given.Targets[0]["__address__"], ["instance"] = "i",
+                    ["__address__"] = given.Targets[0]["__address__"], ["instance"] = "i", [label] = value,
                 }],
                 ForwardTo = [seen, .. given.ForwardTo],
             });
