@@ -31,7 +31,7 @@ internal static class CommandLine
         var command = root.Parse(arguments, Parsing).CommandResult;
         if (TakesFilter(command)) arguments = [.. arguments.Select(FilterArgument.KeepAsTerm)];
         var parsed = root.Parse(
-            ForeignFlags.WithTwoDashes(arguments, NamesOf(command)), TakesFilter(command) ? ParsingFilters : Parsing);
+            ForeignFlags.Normalize(arguments, NamesOf(command)), TakesFilter(command) ? ParsingFilters : Parsing);
         if (parsed.Action is HelpAction or GuidedHelp || AsksForVersion(parsed)
             || FindMistake(parsed) is not { } mistake)
             return parsed.InvokeAsync(streams, cancel);

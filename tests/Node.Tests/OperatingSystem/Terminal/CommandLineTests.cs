@@ -168,13 +168,14 @@ public sealed class CommandLineTests : CommandTrial
     [InlineData("--server.http.enable-graphql --server.http.enable-graphql-playground")]
     [InlineData("--cluster.use-discovery-v1")]
     [InlineData("--cluster.advertise-interfaces eth0 --cluster.advertise-interfaces=en0")]
+    [InlineData("--cluster.enabled --cluster.node-name= --config.extra-args= --cluster.join-addresses=")]
     public void Flags_of_current_Alloy_are_accepted(string given)
     {
         var (flags, idle, run) = (new RunFlags(), new IdleFlags(), new Command("run"));
         flags.AddTo(run);
         idle.AddTo(run);
 
-        var parsed = run.Parse($"{given} a.alloy");
+        var parsed = run.Parse(ForeignFlags.Normalize([.. given.Split(' '), "a.alloy"], new HashSet<string>()));
 
         Assert.Empty(parsed.Errors);
         Assert.True(flags.TryRead(parsed, out var settings, out _));

@@ -44,7 +44,7 @@ internal static class ConvertCommand
         {
             Description = "Expand ${NAME} from environment variables, as Promtail does.",
         };
-        var extra = new Option<string>(ForeignFlags.ConvertExtraArguments, "-e")
+        var extra = new Option<string>(ForeignFlags.ConvertExtraArguments, ForeignFlags.ConvertExtraAlias)
         {
             Description = "Flags for Promtail, as in Alloy. Only -config.expand-env has an effect.",
             Hidden = true,

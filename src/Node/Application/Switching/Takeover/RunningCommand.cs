@@ -49,7 +49,7 @@ internal sealed record RunningCommand(
         idle.AddTo(run);
         var arguments = Translated;
         var known = run.Options.Select(option => option.Name).ToHashSet(StringComparer.Ordinal);
-        var parsed = run.Parse([.. ForeignFlags.WithTwoDashes([.. arguments.Skip(1)], known)]);
+        var parsed = run.Parse([.. ForeignFlags.Normalize([.. arguments.Skip(1)], known)]);
         if (arguments is ["run", ..] && parsed.Errors.Count == 0)
             return flags.TryRead(parsed, out settings, out problem);
         settings = null;

@@ -16,7 +16,7 @@ public sealed class BrokenConfigurationTests : CommandTrial
     private const string ClientId = "00000000-0000-0000-0000-000000000001";
 
     private static readonly string Cases =
-        Path.Combine(Repository.Root, "tests", "Node.Tests", "Checking", "Doctor", "Broken");
+        Path.Combine(Repository.Root, "tests", "Node.Tests", "Application", "Checking", "Doctor", "Broken");
 
     private static readonly bool IsWriting = Environment.GetEnvironmentVariable("WEIR_WRITE_FINDINGS") == "1";
 

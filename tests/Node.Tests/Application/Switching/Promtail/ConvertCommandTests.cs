@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Weir.Node.Application.Switching.Promtail;
+using Weir.Node.OperatingSystem.Terminal;
 
 namespace Weir.Node.Tests.Application.Switching.Promtail;
 
@@ -103,6 +104,23 @@ public sealed class ConvertCommandTests : IDisposable
         Assert.Contains("tenant_id = \"${WEIR_NO_SUCH_VARIABLE", plain.Output, StringComparison.Ordinal);
         Assert.Contains("--config.expand-env", plain.Error, StringComparison.Ordinal);
         Assert.Contains("tenant_id = \"t\"", expanded.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--extra-args=-config.expand-env")]
+    [InlineData("-e -config.expand-env")]
+    public async Task The_extra_arguments_of_Alloy_expand_variables(string flags)
+    {
+        var path = PathOf("promtail.yaml");
+        await File.WriteAllTextAsync(path, Valid.Replace("loki:", "${WEIR_NO_SUCH_VARIABLE:-found}:"));
+        using var output = new StringWriter();
+
+        var code = await CommandLine.InvokeAsync(
+            new RootCommand { ConvertCommand.Create() }, ["convert", "-f", "promtail", .. flags.Split(' '), path],
+            new InvocationConfiguration { Output = output, Error = output });
+
+        Assert.Equal(0, code);
+        Assert.Contains("http://found:3100", output.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
