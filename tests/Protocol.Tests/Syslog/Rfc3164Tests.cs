@@ -111,7 +111,7 @@ public sealed class Rfc3164Tests
     [InlineData("237: *Dec 40 12:23:16: text", CiscoParts.All, "time")]
     [InlineData("237: *Dec  4 12:23:16: text", CiscoParts.None, "rfc3164_cisco_components")]
     [InlineData("Dec  4 12:23:16.295 h app: text", CiscoParts.None, "rfc3164_cisco_components")]
-    [InlineData("1 2003-10-11T22:14:15Z h a - - - x", CiscoParts.None, "rfc5424")]
+    [InlineData("1 2003-10-11T22:14:15Z h a - - - x", CiscoParts.None, "RFC 5424")]
     [InlineData("no head at all", CiscoParts.None, "")]
     [InlineData("May 5 people come?", CiscoParts.None, "")]
     [InlineData("app: Dec  4 12:23:16 was the time", CiscoParts.None, "")]

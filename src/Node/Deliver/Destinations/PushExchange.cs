@@ -51,24 +51,7 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
         try
         {
             using var response = await _server.SendAsync(request, either.Token);
-            var answer = await read(response, either.Token);
-            answer = answer with
-            {
-                CoversAllStreams = response.Headers.Contains(PushAnswer.AllStreamsHeader),
-                Detail = EchoedSecrets.Hide(answer.Detail, response, _server.Url.Query),
-                LongDetail = answer.LongDetail is null
-                    ? null : EchoedSecrets.Hide(answer.LongDetail, response, _server.Url.Query),
-            };
-            if (request.Options.TryGetValue(Transport.ClientCertificate, out var certificate))
-                answer = answer with { ClientCertificate = certificate };
-            if (answer.Status == 404) answer = answer with { Failure = ExplainNotFound(response) };
-            if (answer.Status == 403 && request.Options.TryGetValue(Transport.ForwardingProxy, out var forwarder))
-                answer = answer with { Failure = EndpointFaults.ForbiddenViaProxy, Proxy = forwarder };
-            if (RedirectText.IsDeniedElsewhere(response))
-                answer = answer with { Failure = answer.Failure ?? EndpointFaults.WrongUrl };
-            if (RedirectText.Of(response) is { Length: > 0 } redirect) answer = answer with { Redirect = redirect };
-            return request.Options.TryGetValue(ConnectionsHandler.RemoteAddress, out var address)
-                ? answer with { Address = address } : answer;
+            return AddContext(await read(response, either.Token), request, response);
         }
         catch (HttpRequestException fault)
         {
@@ -136,6 +119,29 @@ internal sealed class PushExchange(LokiServerOptions options, HttpClientOptions 
 
     public static string TextOf(ReadOnlySpan<byte> answer) =>
         Encoding.UTF8.GetString(answer.Length > PushAnswer.DetailMax ? answer[..PushAnswer.DetailMax] : answer);
+
+    /// <summary>Hides echoed secrets, and adds what the request has met on its way, such as a proxy or a redirect.
+    /// </summary>
+    private PushAnswer AddContext(PushAnswer answer, HttpRequestMessage request, HttpResponseMessage response)
+    {
+        answer = answer with
+        {
+            CoversAllStreams = response.Headers.Contains(PushAnswer.AllStreamsHeader),
+            Detail = EchoedSecrets.Hide(answer.Detail, response, _server.Url.Query),
+            LongDetail = answer.LongDetail is null
+                ? null : EchoedSecrets.Hide(answer.LongDetail, response, _server.Url.Query),
+        };
+        if (request.Options.TryGetValue(Transport.ClientCertificate, out var certificate))
+            answer = answer with { ClientCertificate = certificate };
+        if (answer.Status == 404) answer = answer with { Failure = ExplainNotFound(response) };
+        if (answer.Status == 403 && request.Options.TryGetValue(Transport.ForwardingProxy, out var forwarder))
+            answer = answer with { Failure = EndpointFaults.ForbiddenViaProxy, Proxy = forwarder };
+        if (RedirectText.IsDeniedElsewhere(response))
+            answer = answer with { Failure = answer.Failure ?? EndpointFaults.WrongUrl };
+        if (RedirectText.Of(response) is { Length: > 0 } redirect) answer = answer with { Redirect = redirect };
+        return request.Options.TryGetValue(ConnectionsHandler.RemoteAddress, out var address)
+            ? answer with { Address = address } : answer;
+    }
 
     private static FaultKind? ExplainNotFound(HttpResponseMessage response)
     {

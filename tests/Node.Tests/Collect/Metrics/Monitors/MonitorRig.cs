@@ -114,8 +114,8 @@ internal sealed class MonitorRig : IAsyncDisposable
         Cluster.Put("api/v1/nodes", Expand("{'metadata':{'name':'n1','labels':{'zone':'z1'}}}"));
         Put("api/v1", "services", space, name, $"'app.kubernetes.io/name':'{name}','team':'blue'", "'spec':{}");
         Put("api/v1", "pods", space, $"{name}-0", $"'app':'{name}','tier':'gold'", $$"""
-            'spec':{'nodeName':'n1','containers':[{'name':'main','ports':[{'name':'web','containerPort':PORT}]},
-            {'name':'side','ports':[{'name':'admin','containerPort':PORT}]}]},
+            'spec':{'nodeName':'n1','containers':[{'name':'side','ports':[{'name':'admin','containerPort':PORT}]},
+            {'name':'main','ports':[{'name':'web','containerPort':PORT}]}]},
             'status':{'phase':'{{phase}}','podIP':'127.0.0.1'}
             """);
         Put("api/v1", "endpoints", space, name, "",

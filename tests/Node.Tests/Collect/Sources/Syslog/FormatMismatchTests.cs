@@ -38,6 +38,21 @@ public sealed class FormatMismatchTests : SyslogSourceRig
             note, Source.ReadProgress().Faults.Select(fault => $"{fault.Code} {fault["other"]}").SingleOrDefault());
     }
 
+    [Theory]
+    [InlineData(SyslogFormat.Rfc5424, "<13>Jan  2 03:04:05 h a: text", "rfc3164")]
+    [InlineData(SyslogFormat.Rfc3164, "<13>1 2003-10-11T22:14:15Z h a - - - text", "rfc5424")]
+    [InlineData(SyslogFormat.Rfc3164, "<13>1 2003-13-11T22:14:15Z h a - - - text", "")]
+    public async Task Each_format_advises_the_other_if_that_parses_the_messages(
+        SyslogFormat format, string message, string other)
+    {
+        var port = await StartAsync(Tcp with { Format = format });
+
+        await SendTcpAsync(port, string.Concat(Enumerable.Repeat(message + "\n", 6)));
+        await Receiver.LinesAsync(6);
+
+        Assert.Equal(other, Assert.Single(Source.ReadProgress().Faults)["other"]);
+    }
+
     [Fact]
     public void The_note_ends_two_periods_after_the_last_failure()
     {

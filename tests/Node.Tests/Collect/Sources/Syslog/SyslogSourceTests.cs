@@ -69,12 +69,13 @@ public sealed class SyslogSourceTests : SyslogSourceRig
         };
         var port = await StartAsync(Tcp with { MessageBytesMax = 100, UseIncomingTimestamp = true });
         var header = "<13>1 2003-10-11T22:14:15Z - - - - - ";
+        var old = "<13>Jan  2 03:04:05 what";
 
-        await SendTcpAsync(port, $"<13>1 - - - - - -\n<13>what\n{header}{new string('x', 200)}\n"
+        await SendTcpAsync(port, $"<13>1 - - - - - -\n{old}\n{header}{new string('x', 200)}\n"
             + $"<13>1 - - noisy - - - x\n<13>1 - - noisy - - - {new string('y', 200)}\n"
             + "<13>1 - - - - - - bad \u00ff\n<13>1 - - - - - - end", Encoding.Latin1);
 
-        Assert.Equal(["<13>what", header + new string('x', 100 - header.Length), new string('x', 100),
+        Assert.Equal([old, header + new string('x', 100 - header.Length), new string('x', 100),
             new string('x', header.Length), "bad \ufffd", "end"], await Receiver.LinesAsync(6));
         Assert.Equal(
             ["parse_error=no version after the priority: set syslog_format to rfc3164 if senders use that",

@@ -6,8 +6,8 @@ internal static class EncodingAliases
 {
     /// <summary>The advice for an encoding that cannot be read. .NET has no code page for the three exceptions.
     /// </summary>
-    public const string Hint = "Weir reads UTF-8, UTF-16 and code pages such as windows-1252, iso-8859-15 or "
-        + "shift_jis; files in ISO-8859-10, -14 or -16 must be written or converted to UTF-8";
+    public const string Hint = "use utf-8, utf-16le or a code page such as windows-1252 or shift_jis; "
+        + "files in ISO-8859-10, -14 or -16 must be converted to UTF-8";
 
     /// <summary>Each row has a name that .NET knows, and then its aliases.</summary>
     private static readonly string[][] Rows =
