@@ -52,11 +52,21 @@ internal static class KubeletLog
 
     /// <summary>Whether the container has been restarted, so that nothing more is written to this log.</summary>
     /// <returns>False if the path is not named as the kubelet names container logs.</returns>
-    public static bool HasNextRun(string path) =>
-        path.EndsWith(".log", StringComparison.Ordinal)
-        && uint.TryParse(
+    public static bool HasNextRun(string path)
+    {
+        var run = FindRun(path);
+        return run is not null && FindPodUid(path) is not null
+            && File.Exists(Path.Join(Path.GetDirectoryName(path), $"{run + 1L}.log"));
+    }
+
+    /// <returns>How often the container had restarted when it began this log; null for other paths.</returns>
+    public static uint? FindRun(string path)
+    {
+        var isNumbered = uint.TryParse(
             Path.GetFileNameWithoutExtension(path.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture,
-            out var restarts)
-        && FindPodUid(path) is not null
-        && File.Exists(Path.Join(Path.GetDirectoryName(path), $"{restarts + 1L}.log"));
+            out var restarts);
+        var isPodLog = isNumbered && path.EndsWith(".log", StringComparison.Ordinal)
+            && path.Split('/') is [.., var pod, _, _] && pod.Count('_') == 2;
+        return isPodLog ? restarts : null;
+    }
 }

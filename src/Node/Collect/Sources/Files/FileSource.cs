@@ -264,6 +264,7 @@ public sealed class FileSource : Component<FileSourceOptions>, IFileRestarts, IP
         // All tails claim their files before any starts, so that none opens a file that was renamed from another tail's
         // path.
         foreach (var (tail, positions) in added) tail.Recover(positions);
+        ContainerRuns.Order(added.Select(one => one.Tail));
         _shown = [.. _tails.Values]; // publish the status before the tails send their first lines
         foreach (var (tail, _) in added) tail.Start();
     }

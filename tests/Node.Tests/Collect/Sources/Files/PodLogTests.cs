@@ -43,6 +43,22 @@ public sealed class PodLogTests
     }
 
     [Fact]
+    public async Task The_runs_of_a_container_are_read_oldest_first()
+    {
+        await using var files = Create();
+        string[] logs = [.. new[] { 10, 9, 2 }.Select(run => $"shop_cart_{Uid}/web/{run}.log")];
+        files.Write(logs[2], string.Concat(Enumerable.Repeat("first run".PadRight(199) + "\n", 20_000)));
+        files.Write(logs[1], "second run\n");
+        files.Write(logs[0], "third run\n");
+
+        await files.StartAsync(logs);
+        await files.UntilDurableAsync(logs[0], 10);
+
+        Assert.Equal(20_002, files.Receiver.Texts.Count);
+        Assert.Equal(["second run", "third run"], files.Receiver.Texts.TakeLast(2));
+    }
+
+    [Fact]
     public async Task A_missing_positions_file_is_no_fault()
     {
         await using var files = Create();

@@ -28,6 +28,7 @@ internal sealed class FileTail : IAsyncDisposable
     private readonly GenerationReader _reader;
     private readonly FileHints _hints;
     private readonly CancellationTokenSource _stop = new();
+    private readonly ReadOrder _order;
     private Task _run = Task.CompletedTask;
     private FileRecovery? _recovery; // set while recovery from the stored positions must be retried
     private volatile bool _isExcluded;
@@ -49,6 +50,7 @@ internal sealed class FileTail : IAsyncDisposable
         _follower = new PathFollower(_path, _watch, _files, _folder, start, _recorder, _copies, _original, _matched);
         _lastLine = new LastLine(_path);
         _reader = new GenerationReader(_path, _watch, _files, _follower, _lastLine);
+        _order = new ReadOrder(setting.Time, _watch.Pulse);
         _hints = new FileHints(_path, _files, _lastLine);
     }
 
@@ -106,6 +108,9 @@ internal sealed class FileTail : IAsyncDisposable
         var isRecovered = recovery.TryRun();
         if (!isRecovered) _recovery = recovery;
     }
+
+    /// <summary>Makes this tail read only after an earlier file of its stream. Call it before either starts.</summary>
+    public void Follow(FileTail earlier) => _order.Follow(earlier._order);
 
     public void Start()
     {
@@ -210,6 +215,7 @@ internal sealed class FileTail : IAsyncDisposable
         finally
         {
             _path.Hangs.SetAccessing(false);
+            _order.Finish();
         }
     }
 
@@ -230,6 +236,7 @@ internal sealed class FileTail : IAsyncDisposable
         _recorder.Update();
         _watch.MayHaveChanged = true; // a fault may have interrupted a search for rotated files
         foreach (var file in _files) file.BeginRun(_setting.OpenInlet());
+        await AwaitTurnAsync(cancel);
         var isLastPass = false;
         while (true)
         {
@@ -256,6 +263,7 @@ internal sealed class FileTail : IAsyncDisposable
                 if (mayRelease) await file.Inlet.ReleaseAsync(KubeletLog.HasNextRun(_path.Name), cancel);
             }
 
+            _order.Finish();
             _hints.Update();
             await _files.CloseFinishedAsync(cancel);
             _recorder.NoteCaughtUp();
@@ -271,6 +279,18 @@ internal sealed class FileTail : IAsyncDisposable
             isLastPass = mayEnd;
             if (isLastPass) _watch.MayHaveChanged = true;
             else await _watch.WaitAsync(GetWait());
+        }
+    }
+
+    /// <summary>Waits for the earlier files of the stream. The tail keeps opening its own files meanwhile, so that a
+    /// rotation loses none.</summary>
+    private async ValueTask AwaitTurnAsync(CancellationToken cancel)
+    {
+        while (_order.IsWaiting)
+        {
+            cancel.ThrowIfCancellationRequested();
+            UpdateFiles();
+            await _watch.WaitAsync(ReadOrder.CheckEvery);
         }
     }
 
