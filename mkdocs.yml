@@ -123,6 +123,7 @@ nav:
           - reference/secret-filter.md
           - loki.write: reference/loki-write.md
           - reference/answers.md
+          - reference/dead-letters.md
           - TLS, proxies and timeouts: reference/connections.md
       - Metrics:
           - reference/scraping.md

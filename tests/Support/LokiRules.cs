@@ -38,7 +38,7 @@ public sealed partial class LokiRules(TimeProvider time)
     /// <summary>Of the request that the distributor receives.</summary>
     public (int Compressed, int Decompressed)? BodyBytesMax { get; init; }
 
-    public int StreamsMax { get; init; } = int.MaxValue;
+    public int StreamsMax { get; set; } = int.MaxValue;
 
     /// <summary>Of a stream: the number of labels, and the length of a name and of a value.</summary>
     public (int Count, int Name, int Value)? LabelsMax { get; init; }
@@ -59,7 +59,7 @@ public sealed partial class LokiRules(TimeProvider time)
     public TimeSpan RetryAfter { get; init; }
 
     /// <summary>Streams of a policy that is blocked.</summary>
-    public Func<string, bool> IsBlocked { get; init; } = _ => false;
+    public Func<string, bool> IsBlocked { get; set; } = _ => false;
 
     /// <summary>Entries that end a push with a 500 that says nothing of them.</summary>
     public Func<ReceivedEntry, bool> IsFatal { get; set; } = _ => false;

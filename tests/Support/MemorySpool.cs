@@ -56,7 +56,7 @@ public sealed class MemorySpool : ISpool
     {
         get
         {
-            lock (_gate) return [.. _letters];
+            lock (_gate) return _letters.FindAll(stored => stored.Letter.State != LetterState.Copy);
         }
     }
 
@@ -74,11 +74,12 @@ public sealed class MemorySpool : ISpool
         {
             lock (_gate)
             {
-                var letters = _letters.Sum(letter => (long)letter.Letter.Body.Length);
+                var kept = DeadLetters;
+                var letters = kept.Sum(letter => (long)letter.Letter.Body.Length);
                 var bytes = _fragments.Values.Sum(one => (long)one.Fragment.Body.Length);
-                return new SpoolUsage(bytes + letters, BytesMax, _fragments.Count, _letters.Count, letters)
+                return new SpoolUsage(bytes + letters, BytesMax, _fragments.Count, kept.Count, letters)
                 {
-                    Losses = Losses,
+                    Losses = Losses, Copies = _letters.Count - kept.Count,
                 };
             }
         }
@@ -230,7 +231,7 @@ public sealed class MemorySpool : ISpool
         {
             return ValueTask.FromResult(new LedgerRows(since, [.. _ledger.Read(
                 _fragments.Values.SelectMany(one => one.Owed.Select(endpoint => GetPart(one.Fragment, endpoint))),
-                _letters.Select(stored => stored.Letter)).Where(row => row.Hour.AddHours(1) > since)]));
+                DeadLetters.Select(stored => stored.Letter)).Where(row => row.Hour.AddHours(1) > since)]));
         }
     }
 
@@ -255,30 +256,29 @@ public sealed class MemorySpool : ISpool
         ValueTask.FromResult<IReadOnlyList<StoredDeadLetter>>(
             [.. DeadLetters.Where(letter => letter.Id > afterId).Take(countMax)]);
 
-    public ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel)
+    ValueTask<IReadOnlyList<LetterHeader>> ISpool.ListLetterHeadersAsync(
+        long afterId, int countMax, bool withCopies, CancellationToken cancel)
     {
         lock (_gate)
         {
-            var resent = _letters.FindAll(letter => ids.Contains(letter.Id));
-            foreach (var (_, letter) in resent)
-            {
-                var key = new FragmentKey(letter.Lane.Destination, letter.Lane.Tenant, letter.Lane.Partition);
-                Store(new Fragment(key, [letter.Lane.Endpoint], letter.Facts, letter.Body)
-                {
-                    Account = letter.Account,
-                });
-            }
-
-            _letters.RemoveAll(resent.Contains);
-            return ValueTask.FromResult(resent.Count);
+            var headers = (withCopies ? _letters : DeadLetters).Where(stored => stored.Id > afterId).Take(countMax)
+                .Select(stored => new LetterHeader(
+                    stored.Id, stored.Letter with { Body = default }, stored.Letter.Body.Length,
+                    LetterStreams.List(stored.Letter)[0]));
+            return new([.. headers]);
         }
+    }
+
+    ValueTask<StoredDeadLetter?> ISpool.FindDeadLetterAsync(long id, CancellationToken cancel)
+    {
+        lock (_gate) return new(_letters.Find(stored => stored.Id == id));
     }
 
     public ValueTask<int> DiscardDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel)
     {
         lock (_gate)
         {
-            foreach (var (_, letter) in _letters.Where(letter => ids.Contains(letter.Id)))
+            foreach (var (_, letter) in DeadLetters.Where(letter => ids.Contains(letter.Id)))
                 _ledger.Add(letter.Account, letter.Lane, LedgerOutcome.Discarded, letter.Facts);
             return ValueTask.FromResult(_letters.RemoveAll(letter => ids.Contains(letter.Id)));
         }
@@ -307,8 +307,7 @@ public sealed class MemorySpool : ISpool
                 }));
             }
 
-            foreach (var letter in transaction.Confirmed) Confirm(letter);
-            foreach (var letter in transaction.Relabeled) _letters.RemoveAll(stored => stored.Id == letter.Id);
+            foreach (var letter in transaction.Revised) Revise(letter);
             foreach (var done in transaction.Acknowledged)
             {
                 if (!_fragments.TryGetValue(done.FragmentId, out var stored)) continue;
@@ -326,16 +325,29 @@ public sealed class MemorySpool : ISpool
             .Union(_slices.GetValueOrDefault(copy, fragment.Whole));
     }
 
-    private void Confirm(ConfirmedLetter confirmed)
+    private void Revise(RevisedLetter revised)
     {
-        var index = _letters.IndexOf(confirmed.Before);
+        var index = _letters.IndexOf(revised.Before);
         if (index < 0) return;
-        var (id, letter) = confirmed.Before;
-        var rest = confirmed.Rest?.Facts ?? default;
-        _ledger.Add(letter.Account, letter.Lane, LedgerOutcome.Delivered,
-            new FragmentFacts(0, letter.Facts.Entries - rest.Entries, letter.Facts.LineBytes - rest.LineBytes, 0, 0));
-        if (confirmed.Rest is null) _letters.RemoveAt(index);
-        else _letters[index] = new(id, letter with { Facts = rest, Body = confirmed.Rest.Body.ToArray() });
+        var (id, letter) = revised.Before;
+        _letters.RemoveAt(index);
+        foreach (var (number, rest) in revised.Rest.Index())
+        {
+            var kept = rest with { Body = rest.Body.ToArray() };
+            if (number == 0) _letters.Insert(index, new StoredDeadLetter(id, kept));
+            else _letters.Add(new StoredDeadLetter(++_lastLetter, kept));
+        }
+
+        var entries = letter.Facts.Entries - revised.Rest.Sum(rest => rest.Facts.Entries);
+        var bytes = letter.Facts.LineBytes - revised.Rest.Sum(rest => rest.Facts.LineBytes);
+        var isCopy = letter.State == LetterState.Copy;
+        if (isCopy && revised.Exit != LetterExit.Discarded) Count(LedgerOutcome.Unverified, -entries, 0);
+        if (isCopy && revised.Exit == LetterExit.Resent) Count(LedgerOutcome.Delivered, -entries, -bytes);
+        if (isCopy || revised.Exit == LetterExit.Resent) return;
+        Count(revised.Exit == LetterExit.Found ? LedgerOutcome.Delivered : LedgerOutcome.Discarded, entries, bytes);
+
+        void Count(string outcome, int lines, int lineBytes) =>
+            _ledger.Add(letter.Account, letter.Lane, outcome, new FragmentFacts(0, lines, lineBytes, 0, 0));
     }
 
     /// <summary>Keeps a copy: the memory is the caller's.</summary>

@@ -50,7 +50,7 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
         if (Instead(query) is { } instead) return instead;
         if (query.Step > TimeSpan.Zero) return Json(Count(query, tenant));
         var matchers = Matchers().Matches(query.Selector);
-        var found = held().Where(entry => entry.Tenant == tenant && entry.Timestamp >= query.From
+        var found = List(query).Where(entry => entry.Tenant == tenant && entry.Timestamp >= query.From
                 && entry.Timestamp < query.To && IsMatch(matchers, LabelsOf(entry)))
             .Distinct().OrderBy(entry => entry.Timestamp).Take(query.Limit);
         return Json(Render(found));
@@ -70,7 +70,7 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
         var range = query.Selector[(query.Selector.LastIndexOf('[') + 1)..^3]; // as long as a step, or for one instant
         var seconds = long.Parse(range[..^1], CultureInfo.InvariantCulture) * (range[^1] == 'h' ? 3600 : 1);
         var step = seconds * 1_000_000_000;
-        var series = held().Where(entry => entry.Tenant == tenant && entry.Timestamp > query.From - step
+        var series = List(query).Where(entry => entry.Tenant == tenant && entry.Timestamp > query.From - step
                 && entry.Timestamp <= query.To && IsMatch(matchers, LabelsOf(entry)))
             .GroupBy(entry => JsonSerializer.Serialize(
                 LabelsOf(entry).Where(label => names.Contains(label.Key)).ToDictionary()))
@@ -81,6 +81,10 @@ public sealed partial class ScriptedLogQuery(Func<IEnumerable<ReceivedEntry>> he
             .CountBy(entry => (entry.Timestamp - 1 - query.From + step) / step)
             .Select(at => $"[{(query.From + at.Key * step) / 1_000_000_000},\"{at.Value}\"]");
     }
+
+    /// <summary>Applies the only filter on metadata that Weir uses.</summary>
+    private IEnumerable<ReceivedEntry> List(LogPageQuery query) => query.Selector.Contains("| split_part=\"\"")
+        ? held().Where(entry => !entry.Metadata.Contains("\"split_part\"")) : held();
 
     private static bool IsMatch(MatchCollection matchers, SortedDictionary<string, string> labels) =>
         matchers.All(matcher =>

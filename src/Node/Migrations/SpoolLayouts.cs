@@ -58,11 +58,35 @@ internal static class SpoolLayouts
         CREATE TABLE stream_changes (id INTEGER PRIMARY KEY, counts BLOB NOT NULL);
         """;
 
+    // Dead letters get a next step. Used-up retries had the reason of a rejection, and no record of their doubt. Late
+    // and long lines are sent once more (state 1), because no push has tried a time shard or a split on them. Letters
+    // that are over a day old wait for an operator (state 2), who may have dealt with them in another way.
+    private const string LettersAreRetried =
+        """
+        ALTER TABLE dead_letters ADD COLUMN state INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE dead_letters ADD COLUMN is_in_doubt INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE dead_letters ADD COLUMN length INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE dead_letters ADD COLUMN stream INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE dead_letters ADD COLUMN file INTEGER NOT NULL DEFAULT 0;
+        ALTER TABLE dead_letters ADD COLUMN eviction INTEGER NOT NULL DEFAULT 2;
+        UPDATE dead_letters SET reason = 'retries_exhausted', is_in_doubt = 1
+        WHERE reason = 'ingester_error' AND (status = 0 OR detail GLOB 'status ' || status || '*');
+        UPDATE dead_letters SET length = length(body), state = CASE
+            WHEN at < (strftime('%s', 'now') - 86400) * 1000 THEN 2
+            WHEN reason = 'ingester_error' AND (detail LIKE '%too far behind%' OR detail LIKE '%max entry size%') THEN 1
+            ELSE 0 END;
+        UPDATE dead_letters SET eviction = 1 WHERE detail LIKE '%series limit%';
+        UPDATE dead_letters SET eviction = 3 WHERE state = 1 OR state = 0 AND (detail LIKE '%timestamp too new%'
+            OR reason IN ('retries_exhausted', 'stream_limit_reached', 'ingestion_blocked', 'too_many_tenants'));
+        CREATE INDEX dead_letters_by_eviction ON dead_letters (eviction, tenant, stream, id, length);
+        """;
+
     /// <summary>The first step upgrades layout 1 to 2, the second 2 to 3, and so on.</summary>
     public static readonly string[] Steps =
     [
         LostBecomeLetters + FilesGetSequences,
         LedgerBegins,
         StreamCountsBegin,
+        LettersAreRetried,
     ];
 }

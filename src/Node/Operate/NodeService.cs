@@ -61,7 +61,7 @@ internal sealed class NodeService(
                 Request.WhatOneofCase.ResendDeadLetters => Answer(new ResendAnswer(
                     await delivery.ResendDeadLettersAsync([.. request.ResendDeadLetters.Ids], cancel))),
                 Request.WhatOneofCase.DiscardDeadLetters => Answer(new DiscardAnswer(
-                    await spool.DiscardDeadLettersAsync([.. request.DiscardDeadLetters.Ids], cancel))),
+                    await delivery.DeadLetters.DiscardAsync([.. request.DiscardDeadLetters.Ids], cancel))),
                 Request.WhatOneofCase.ReadLedger => await ReadLedgerAsync(request.ReadLedger, cancel),
                 Request.WhatOneofCase.CountStreams => await CountStreamsAsync(request.CountStreams, cancel),
                 Request.WhatOneofCase.FindHandovers => Answer(handovers?.Find(
@@ -93,6 +93,7 @@ internal sealed class NodeService(
         var accepted = wanted.AcceptsAnswer ? delivery.Successes.Accept(wanted.Lane) : [];
         var hasWaited = delivery.Pauses.Retry(wanted.Lane);
         foreach (var lane in accepted) delivery.Pauses.Retry(lane);
+        delivery.DeadLetters.NoteEndpointsChanged();
         return new LaneRetryAnswer(hasWaited, HasAccepted: accepted.Count > 0);
     }
 
@@ -104,9 +105,11 @@ internal sealed class NodeService(
 
     private async ValueTask<NodeAnswer> ListAsync(ListDeadLetters wanted, CancellationToken cancel)
     {
-        var letters = await spool.ListDeadLettersAsync(
-            wanted.After, Math.Clamp(wanted.Limit, 1, DeadLetterRoutes.LettersMax), cancel);
-        return Answer(letters.Select(letter => DeadLetterAnswer.Of(self.Id, letter)).ToList());
+        var letters = await spool.ListLetterHeadersAsync(
+            wanted.After, Math.Clamp(wanted.Limit, 1, DeadLetterRoutes.LettersMax), withCopies: false, cancel);
+        return Answer(
+            letters.Select(letter => DeadLetterAnswer.Of(self.Id, letter, delivery.DeadLetters.FindRetry(letter)))
+                .ToList());
     }
 
     private async ValueTask<NodeAnswer> ReadLedgerAsync(ReadLedger wanted, CancellationToken cancel)

@@ -6,6 +6,7 @@ using Weir.Routing.Delivery.Cardinality;
 using Weir.Routing.Delivery.Committing;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing;
+using Weir.Routing.Delivery.Retries;
 using Weir.Routing.Delivery.Series;
 using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Delivery.Successes;
@@ -39,7 +40,6 @@ public sealed class NodeDelivery : IAsyncDisposable
     private readonly BacklogGate _backpressure;
     private readonly BacklogController _backlogs;
     private readonly ShardLayouts _layouts;
-    private readonly UnconfirmedLetters _unconfirmed;
     private readonly Dictionary<string, Destination> _destinations = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stop = new();
     private readonly IDisposable[] _gauges;
@@ -62,8 +62,8 @@ public sealed class NodeDelivery : IAsyncDisposable
             Checks = cluster is null ? null : new RouteChecks(_context.Committer, _lanes, cluster),
         };
         _layouts = new ShardLayouts(_context.Committer, _lanes);
-        _unconfirmed = new UnconfirmedLetters(spool, _context.Committer, _lanes, _context);
-        WatchDeadLetters(_unconfirmed.Note);
+        var resender = new LetterResender(spool, _lanes, _backlogs, _context, id => Find(id)?.Guard);
+        DeadLetters = new DeadLetterQueue(spool, _lanes, resender, _context, TryReadmit);
         SideLanes = new SideLanes(spool, _context.Committer, _lanes, time);
         SideLanes.Restore(labels);
         Successes = new SuccessHistory(_context.Committer, time);
@@ -93,6 +93,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     internal SideLanes SideLanes { get; }
 
     internal SuccessHistory Successes { get; }
+
+    internal DeadLetterQueue DeadLetters { get; }
 
     /// <summary>The labels that <c>cardinality_guard</c> counts, in all destinations that have one.</summary>
     public IReadOnlyList<LabelCardinality> Cardinality =>
@@ -164,8 +166,8 @@ public sealed class NodeDelivery : IAsyncDisposable
             .RunAsync(_committer.RunAsync, RestartPolicy.Forever, _stop.Token);
         _watching = Task.WhenAll(
             Supervisor.CreateChild("orphans", "loop").RunAsync(WatchOrphansAsync, RestartPolicy.Forever, _stop.Token),
-            Supervisor.CreateChild("unconfirmed", "loop")
-                .RunAsync(_unconfirmed.RunAsync, RestartPolicy.Forever, _stop.Token),
+            Supervisor.CreateChild("retries", "loop")
+                .RunAsync(DeadLetters.RunAsync, RestartPolicy.Forever, _stop.Token),
             Supervisor.CreateChild("limiter", "loop")
                 .RunAsync(_backlogs.EnforceLimitsAsync, RestartPolicy.Forever, _stop.Token));
     }
@@ -192,6 +194,7 @@ public sealed class NodeDelivery : IAsyncDisposable
             _lanes.Configure(destination, settings);
             DestinationOf(destination).Apply(settings);
             History.Record(destination, settings, _context.Time.GetUtcNow());
+            DeadLetters.NoteEndpointsChanged();
             await _lanes.StopOutdatedAsync(destination, before, settings);
             // Wait for the commit in progress, which still uses the old routes.
             if (before.Endpoints.Count > 0 && settings.Successors.Count + before.Tenants.Count > 0)
@@ -216,30 +219,8 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Sends dead letters again, to the endpoints that rejected them.</summary>
     /// <returns>Number of letters.</returns>
     /// <exception cref="IOException">The disk failed or has no room.</exception>
-    public async ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel)
-    {
-        var count = await _unconfirmed.ConfirmAsync(ids, cancel);
-        var letters = await RefusedLetter.ReadAsync(_spool, ids, cancel);
-        var demotion = new LetterDemotion(_spool, _lanes, destination => Find(destination)?.Guard, _context.Encoders);
-        await demotion.CountAsync(ids, cancel);
-        await _backlogs.RerouteAsync(() => _context.Committer.RunBetweenCommitsAsync(async () =>
-        {
-            try
-            {
-                count += await demotion.ResendAsync(_stop.Token);
-                count += await _spool.ResendDeadLettersAsync(ids, _stop.Token);
-            }
-            finally
-            {
-                // Load the new fragments even after a failure, because some letters may have been resent.
-                var resent = letters.Select(letter => letter.Lane.Whole).ToHashSet();
-                await _lanes.LoadAsync(
-                    [], _stop.Token, backlog => resent.Contains(backlog.Lane.Whole) ? backlog.LastId : 0);
-            }
-        }, cancel), _stop.Token);
-        letters.ForEach(_lanes.NoteResent);
-        return count;
-    }
+    public ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel) =>
+        DeadLetters.ResendAsync(ids, cancel, _stop.Token);
 
     /// <summary>Changes the route of the fleet between two commits, and moves the backlogs accordingly.</summary>
     /// <exception cref="IOException">The disk failed or has no room: call it again.</exception>
@@ -248,20 +229,22 @@ public sealed class NodeDelivery : IAsyncDisposable
         {
             change();
             foreach (var destination in ListDestinations()) destination.FollowFleet();
+            DeadLetters.NoteEndpointsChanged();
             return _lanes.StopMisroutedAsync();
         }, cancel), cancel);
 
     /// <inheritdoc cref="BacklogController.MoveAsync"/>
     internal ValueTask<long?> MoveAsync(string destination, string from, string? tenant, string to) =>
-        _backlogs.MoveAsync(destination, from, tenant, to, _stop.Token);
+        _backlogs.MoveAsync(
+            destination, from, tenant, to, lanes => DeadLetters.MoveToBacklogAsync(lanes, _stop.Token), _stop.Token);
 
     /// <inheritdoc cref="BacklogController.MoveTenantAsync"/>
     internal ValueTask<TenantMoveResult> MoveTenantAsync(TenantMove move, TimeSpan timeMax) =>
         _backlogs.MoveTenantAsync(move with
         {
             Allowed = ReadAllowedTenants(),
-            KeepsEndpoints = Find(move.Lane.Destination) ?.KeepsEndpoints == true,
-        }, timeMax, _stop.Token);
+            KeepsEndpoints = Find(move.Lane.Destination)?.KeepsEndpoints == true,
+        }, timeMax, lanes => DeadLetters.MoveToBacklogAsync(lanes, _stop.Token), _stop.Token);
 
     /// <summary>Discards the backlog of an endpoint that is not configured. If it is cancelled, the rest of the backlog
     /// stays.</summary>
@@ -280,6 +263,7 @@ public sealed class NodeDelivery : IAsyncDisposable
         {
             if (isForced || onlySetAside) await _lanes.StopAsync(IsMeant);
             entries = await _lanes.DiscardAsync(IsMeant, cancel);
+            if (!onlySetAside) entries += await DeadLetters.DiscardPendingAsync(IsMeant, _stop.Token);
         }, _stop.Token);
         return entries;
     }
@@ -291,6 +275,10 @@ public sealed class NodeDelivery : IAsyncDisposable
         var discarder = new StreamDiscarder(lane, streams, timeMax, _spool, _lanes, _context);
         if (isPreview) await discarder.MeasureAsync(_stop.Token);
         else await _backlogs.RerouteAsync(() => discarder.DiscardAsync(_context.Committer, _stop.Token), _stop.Token);
+        var letters = await DeadLetters.ListPendingAsync(discarder.IsMeant, _stop.Token);
+        await discarder.ReviewLettersAsync(
+            letters.Select(letter => letter.Id), isPreview ? null : _context.Committer, _stop.Token);
+        DeadLetters.NoteLettersChanged();
         return discarder.Result;
     }
 
@@ -326,6 +314,12 @@ public sealed class NodeDelivery : IAsyncDisposable
 
         SideLanes.NoteStored(fragment);
         _lanes.Add(fragment, isInDoubt);
+    }
+
+    private bool TryReadmit(LaneKey lane)
+    {
+        var destination = Find(lane.Destination);
+        return destination is not null && destination.Tenants.TryReadmit(lane.Tenant, destination.Settings);
     }
 
     private Destination[] ListDestinations()

@@ -76,7 +76,7 @@ public sealed class DeliveryFaultTests : DeliveryTrial
     [InlineData(Shop + "other_tenants = \"skip\"", "tenant_id = \"a\"", "", "lane.unrouted")]
     [InlineData("tenants_file = \"none.yaml\"", "", "", "destination.tenants_file_unusable", "lane.tenant_unusable")]
     [InlineData("", "max_tenants = 1", Fields + "stage.tenant { source = \"word\" }", "destination.too_many_tenants",
-        "rejected.dead_letters")]
+        "rejected.retrying")]
     [InlineData("", "cardinality_guard { max_values_per_label = 2 }",
         Fields + "stage.labels { values = { word = \"\" } }", "destination.high_cardinality")]
     [Provokes("lane.unrouted", "destination.tenants_file_unusable", "destination.too_many_tenants")]
@@ -143,12 +143,39 @@ public sealed class DeliveryFaultTests : DeliveryTrial
         await ExpectHealthyAsync();
     }
 
+    [Theory]
+    [InlineData("", 260, "rejected.ingestion_blocked", "Loki had blocked ingestion")]
+    [InlineData("max_backoff_retries = 1", 503, "rejected.retries_exhausted", "the retries were used up")]
+    [Provokes("rejected.retrying", "rejected.retried", "rejected.retries_exhausted")]
+    public async Task A_rejection_that_passes_is_a_warning_and_then_only_a_note_that_survives_a_restart(
+        string endpoint, int status, string code, string cause)
+    {
+        Respond(status);
+        Append("one");
+        await StartAsync(Configure(endpoint));
+        await ExpectProblemsAsync(code, "rejected.retrying");
+        Assert.Equal(0, await AskAsync("status", "--check", "error"));
+        await UntilAsync("the next step", async () =>
+            await AskAsync("deadletters", "--json") == 0 && $"{Output}".Contains("\"next_step\": \"Weir "));
+
+        Respond(204);
+        Append("two");
+        await ExpectHealthyAsync();
+        await UntilAsync("the note", async () => await AskAsync("status") == 0 && $"{Output}".Contains("retried]"));
+        await StopAsync();
+        await StartAsync(Configure(endpoint));
+
+        await ExpectHealthyAsync();
+        await AskAsync("status");
+        Assert.Contains(cause, $"{Output}".ReplaceLineEndings(" "));
+    }
+
     [Fact]
     [Provokes("delivery.unverified")]
     [Provokes("delivery.possibly_lost")]
     public async Task Unverified_lines_are_a_note_and_a_warning_once_Loki_rejects_late_lines()
     {
-        var configuration = Configure(stages: """
+        var configuration = Configure("time_sharding = false", stages: """
             stage.regex { expression = "(?P<app>[a-z]+) (?P<time>[0-9]+)" }
             stage.labels { values = { app = "" } }
             stage.timestamp {

@@ -21,7 +21,7 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
 
     private static readonly Dictionary<string, TenantLimits> Causes = new()
     {
-        ["rejected.entries"] = new(LineBytes: 8),
+        ["rejected.entries"] = new(LineBytes: 3),
         ["rejected.dead_letters"] = new(),
         ["rejected.stream_limit"] = new(),
         ["rejected.ingestion_blocked"] = new(IsBlocked: true),
@@ -69,11 +69,12 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
         }
         """;
 
-    /// <summary><c>RemoteWriteTests</c> follows the remedy for samples, with Prometheus.</summary>
+    /// <summary><c>RemoteWriteTests</c> follows the remedy for samples, with Prometheus. Used-up retries need a
+    /// resend only in a RabbitMQ fleet.</summary>
     [Fact]
     public void Every_remedy_with_a_resend_is_followed() => Assert.Equal(
         FaultCatalogue.All.Where(kind => kind.Remedy.Contains("deadletters resend")).Select(kind => kind.Code).Order(),
-        Causes.Keys.Append("rejected.late_samples").Order());
+        Causes.Keys.Concat(["rejected.late_samples", "rejected.retries_exhausted"]).Order());
 
     [Theory]
     [MemberData(nameof(Cases))]
@@ -82,9 +83,10 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
         _loki.GetsOtlp = isOtlp;
         await ProvokeAsync(code);
 
-        var remedy = Output.ToString().Split('\n').First(line => line.Contains('→') && line.Contains("resend"));
+        var remedy = Output.ToString().Split('\n').First(line => line.Contains('→'));
         foreach (Match step in RemedyStep().Matches(remedy)) await FollowAsync(step.Value);
 
+        Step = TimeSpan.FromSeconds(code == "rejected.too_new" ? 30 : 1);
         await ExpectLedgerAsync(total => Count(total, "delivered") == LineCount && Count(total, "deadLetters") == 0);
         await UntilAsync("all lines in Loki", async () => (await _loki.ListLinesAsync()).Count >= LineCount);
         Assert.Equal(_written.Order(), await _loki.ListLinesAsync());
@@ -101,7 +103,6 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
         await ProvokeAsync("rejected.stream_limit");
         await _loki.SetLimitsAsync(new TenantLimits(Streams: 500));
         _inComponent = $"cardinality_guard {{ action = \"{action}\" }}";
-        _inEndpoint = "time_sharding = true";
         await StopAsync();
         await StartAsync(Configuration);
 
@@ -123,7 +124,7 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
         Assert.Contains("max_global_streams_per_user", Output.ToString());
         await _loki.SetLimitsAsync(new TenantLimits(Streams: 500));
         _inComponent = "cardinality_guard {\n action = \"demote\"\n max_values_per_label = 1\n }";
-        _inEndpoint = "time_sharding = true";
+        _inEndpoint = "";
         await ReloadAsync(Configuration);
 
         Assert.Equal(0, await AskAsync("deadletters", "resend", "--all"));
@@ -141,6 +142,7 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
     private async Task ProvokeAsync(string code)
     {
         _code = code;
+        if (code is "rejected.too_far_behind" or "rejected.dead_letters") _inEndpoint = "time_sharding = false";
         Step = TimeSpan.FromMilliseconds(100);
         await _loki.SetLimitsAsync(Causes[code]);
         _loki.DropsNext = code == "rejected.unconfirmed";
@@ -168,7 +170,7 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
         switch (step.Split(' '))
         {
             case ["cardinality_guard", ..]: _inComponent = step; break;
-            case ["time_sharding", ..]: _inEndpoint = step; break;
+            case ["remove", "time_sharding", ..]: _inEndpoint = ""; break;
             case ["weir", "reload"]: await ReloadAsync(Configuration); break;
             case ["weir", .. var arguments]: Assert.Equal(0, await InvokeAsync(Root(), arguments)); break;
             case ["freed", ..]: await _loki.FreeIdleStreamsAsync(); break;
@@ -199,9 +201,9 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
     private Task ExpectLedgerAsync(Func<JsonNode, bool> holds) => UntilAsync("the ledger",
         async () => await AskAsync("ledger", "--json") == 0 && holds(JsonNode.Parse(Output.ToString())!["total"]!));
 
-    [GeneratedRegex(@"cardinality_guard \{.*?\}|time_sharding = true|weir reload|weir deadletters resend[^`]*"
-        + "|freed the idle streams|fix the cause|it is lifted|reject_old_samples_max_age|time_sharding_enabled: true"
-        + "|wait until that time")]
+    [GeneratedRegex(@"cardinality_guard \{.*?\}|remove time_sharding = false|weir reload"
+        + "|weir deadletters resend[^`]*|freed the idle streams|fix the cause|it is lifted|reject_old_samples_max_age"
+        + "|time_sharding_enabled: true|wait until that time")]
     private static partial Regex RemedyStep();
 
     /// <summary>The ledger counts only the data of a source.</summary>

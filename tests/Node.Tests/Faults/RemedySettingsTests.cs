@@ -21,7 +21,7 @@ public sealed partial class RemedySettingsTests
 
     /// <summary>It has every key that a remedy may name, and loads.</summary>
     private const string PromtailFile = """
-        # weir: time_sharding: true
+        # weir: time_sharding: false
         positions: {filename: /var/lib/positions.yaml}
         limits_config: {readline_rate_enabled: true, readline_rate: 10, max_streams: 10}
         clients:

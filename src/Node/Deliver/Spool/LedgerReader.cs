@@ -25,7 +25,7 @@ internal sealed class LedgerReader(string path) : IDisposable
         UNION ALL
         SELECT hour, source, destination, tenant, '{LedgerOutcome.DeadLetter}', sum(entries), sum(line_bytes)
         FROM dead_letters JOIN accounts ON accounts.id = account
-        WHERE hour >= ?1 GROUP BY account, destination, tenant
+        WHERE hour >= ?1 AND {DeadLetterTable.IsNoCopy} GROUP BY account, destination, tenant
         """;
 
     private const string FirstHour = $"SELECT max(hour) + 1 FROM accounts WHERE source = '{LedgerTable.Pruned}'";

@@ -104,7 +104,7 @@ internal sealed class LedgerTable
     public void Add(long account, string destination, string tenant, string outcome, long lines, long bytes)
     {
         if (Losses.FindReason(destination, outcome) is { } reason) RecentLosses.Add(destination, reason, lines);
-        if (Losses.IsUnverified(outcome))
+        if (Losses.IsNote(outcome))
         {
             if (lines < 0) RecentUnverified.Subtract(destination, outcome, -lines);
             else RecentUnverified.Add(destination, outcome, lines);

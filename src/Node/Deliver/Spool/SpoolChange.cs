@@ -15,9 +15,17 @@ internal sealed class SpoolChange
 
     public List<(Route Route, SpoolLane Lane)> NewLanes { get; } = [];
 
-    public long Letters { get; set; }
+    /// <summary>The totals of all dead letters after the transaction.</summary>
+    public LetterTotals Letters { get; set; } = LetterTotals.None;
 
-    public long LetterBytes { get; set; }
+    /// <summary>The <see cref="LetterFiles"/> to delete if the transaction fails.</summary>
+    public List<long> NewFiles { get; } = [];
+
+    /// <summary>The <see cref="LetterFiles"/> to delete after the commit.</summary>
+    public List<long> RemovedFiles { get; } = [];
+
+    /// <summary>The disk had no room for a letter's file.</summary>
+    public bool IsDiskFull { get; set; }
 
     public int DiscardedLetters { get; set; }
 

@@ -41,7 +41,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
 
     private readonly Metric _discardedLetters = metrics.Counter(
         "weir_spool_dead_letters_discarded_total",
-        "Dead letters removed, by command or, oldest first, to stay within their budget.").With();
+        "Dead letters removed, by command or because the spool needed their room.").With();
 
     private readonly Metric _discardedEntries = metrics.Counter(
         "weir_spool_dead_letter_entries_discarded_total", "Entries in the dead letters removed.").With();
@@ -201,7 +201,7 @@ public sealed class SpoolEvents(IProcessLog log, MetricRegistry metrics)
     {
         if (change.DiscardedLetters == 0) return;
         DeadLettersDiscarded(change.DiscardedLetters, change.DiscardedEntries,
-            "dead letters reached their size limit: removed the oldest from the tenant with the most");
+            "the spool has no more room for dead letters: removed the oldest of the largest stream");
     }
 
     public void NoteFailed(string fault)

@@ -23,6 +23,7 @@ internal sealed class SpoolIndex
     private readonly SqliteDatabase _database;
     private readonly SegmentStore _segments;
     private readonly DeadLetterTable _letters;
+    private readonly LetterFiles _files;
     private readonly LedgerTable _ledger;
     private readonly FragmentTable _rows;
     private readonly SqliteStatement _begin;
@@ -31,19 +32,20 @@ internal sealed class SpoolIndex
     private readonly SqliteStatement _deletePosition;
     private readonly SqliteStatement _listOwed;
     private long _fragments;
-    private long _letterCount;
-    private long _letterBytes;
+    private volatile LetterTotals _totals = LetterTotals.None;
     private int _routesMax = RoutesMin;
     private bool _full = true;
 
-    public SpoolIndex(SqliteDatabase database, SegmentStore segments, long deadLetterBytesMax)
+    public SpoolIndex(SqliteDatabase database, SegmentStore segments, LetterFiles files, long letterQuota)
     {
+        _files = files;
+        LetterQuota = letterQuota;
         _database = database;
         _segments = segments;
         _routes = new RouteTable(database);
         _ledger = new LedgerTable(database);
         _rows = new FragmentTable(database, _routes, _ledger);
-        _letters = new DeadLetterTable(database, _ledger, deadLetterBytesMax);
+        _letters = new DeadLetterTable(database, _ledger, files, letterQuota);
         _begin = database.Prepare("BEGIN IMMEDIATE");
         _commit = database.Prepare("COMMIT");
         _setPosition = database.Prepare("INSERT OR REPLACE INTO positions VALUES (?1, ?2, ?3, ?4)");
@@ -54,9 +56,10 @@ internal sealed class SpoolIndex
 
     public long Fragments => Volatile.Read(ref _fragments);
 
-    public long Letters => Volatile.Read(ref _letterCount);
+    public LetterTotals Letters => _totals;
 
-    public long LetterBytes => Volatile.Read(ref _letterBytes);
+    /// <summary>The bytes that dead letters keep however full the spool is.</summary>
+    public long LetterQuota { get; }
 
     public EdgeTable Edges => _ledger.Edges;
 
@@ -71,10 +74,11 @@ internal sealed class SpoolIndex
     /// <summary>Writes one transaction. The counts change after the commit.</summary>
     /// <param name="durable">If false, the transaction is not synced. The next durable transaction or checkpoint then
     /// makes it durable.</param>
-    /// <exception cref="DatabaseException">The transaction failed, and nothing was changed.</exception>
+    /// <param name="letterRoom">The part of the spool's budget that fragments leave free.</param>
+    /// <exception cref="IOException">The transaction failed, and nothing was changed.</exception>
     public SpoolChange Write(
-        SpoolTransaction transaction, IReadOnlyList<long> lettersRemoved, HeldFile held, bool durable,
-        DateTimeOffset now)
+        SpoolTransaction transaction, IReadOnlyList<long> lettersDiscarded, HeldFile held, bool durable,
+        long letterRoom, DateTimeOffset now)
     {
         if (_routes.Count >= _routesMax) ForgetIdle();
         return Run(durable, change =>
@@ -88,20 +92,22 @@ internal sealed class SpoolIndex
             held.WriteRows();
             foreach (var acknowledgement in transaction.Acknowledged) _rows.Acknowledge(acknowledgement, change);
             foreach (var letter in transaction.DeadLetters) _letters.Add(letter, change);
-            foreach (var letter in transaction.Confirmed) _letters.Confirm(letter, change);
-            foreach (var letter in transaction.Relabeled)
-            {
-                _letters.Remove(letter.Id, isResent: true, change);
-                _ledger.RemoveCounts(letter);
-            }
-
-            var isResent = transaction.Fragments.Count > 0;
-            foreach (var letter in lettersRemoved) _letters.Remove(letter, isResent, change);
-            _letters.Discard(_letterBytes, change);
+            foreach (var letter in transaction.Revised) _letters.Revise(letter, change);
+            foreach (var letter in transaction.Relabeled) _ledger.RemoveCounts(letter);
+            foreach (var id in lettersDiscarded) _letters.Discard(id, change);
+            _letters.Evict(letterRoom, change);
             _ledger.Write();
             WriteLosses(Losses.LettersEvicted, change.DiscardedEntries, now);
         });
     }
+
+    /// <inheritdoc cref="DeadLetterTable.Evict"/>
+    public SpoolChange Evict(long room, DateTimeOffset now) => Run(durable: true, change =>
+    {
+        _letters.Evict(room, change);
+        _ledger.Write();
+        WriteLosses(Losses.LettersEvicted, change.DiscardedEntries, now);
+    });
 
     /// <summary>Records a loss that was found when the spool was opened.</summary>
     public void AddLoss(string reason, long count, DateTimeOffset now) =>
@@ -124,12 +130,11 @@ internal sealed class SpoolIndex
 
     /// <summary>Turns a fragment whose bytes are lost into dead letters without bodies: one for each
     /// lane that needed it.</summary>
-    /// <param name="written">What the transaction changed. The new dead letters can evict older ones.</param>
     /// <returns>The number of entries in the fragment; -1 if it had already been removed.</returns>
-    public long SetAside(LostFragment lost, DateTimeOffset at, out SpoolChange written)
+    public long SetAside(LostFragment lost, DateTimeOffset at)
     {
         var entries = -1L;
-        written = Run(durable: true, change =>
+        Run(durable: true, change =>
         {
             entries = -1;
             if (!_rows.TryFind(lost.Id, out var row)) return;
@@ -144,9 +149,7 @@ internal sealed class SpoolIndex
             }
 
             _rows.SetOwed(row, 0, change);
-            _letters.Discard(_letterBytes, change);
             _ledger.Write();
-            _ledger.RecentLosses.Add("", Losses.LettersEvicted, change.DiscardedEntries);
             WriteLosses(Losses.FragmentsDamaged, entries, at);
         });
         return entries;
@@ -193,22 +196,24 @@ internal sealed class SpoolIndex
 
     private SpoolChange RunOnce(bool durable, Action<SpoolChange> write)
     {
-        var change = new SpoolChange();
+        var change = new SpoolChange { Letters = _totals };
         if (_full != durable) _database.Execute($"PRAGMA synchronous = {(durable ? "FULL" : "NORMAL")}");
         _full = durable;
         _begin.Run();
         try
         {
             write(change);
+            if (change.NewFiles.Count > 0) _files.Sync();
             _commit.Run();
         }
-        catch (DatabaseException)
+        catch (IOException)
         {
             Forget(change);
             throw;
         }
 
         Apply(change);
+        DeleteFiles(change, durable);
         return change;
     }
 
@@ -239,6 +244,7 @@ internal sealed class SpoolIndex
     {
         _ledger.Forget();
         _routes.Forget(change);
+        _files.Delete(change.NewFiles);
         try
         {
             _database.Execute("ROLLBACK");
@@ -256,8 +262,22 @@ internal sealed class SpoolIndex
             lane.Count(fragments, (long)fragments * length, fragments * entries);
         foreach (var (id, fragments, length) in change.Fragments)
             Count(FragmentId.SegmentOf(id), fragments, length);
-        Interlocked.Add(ref _letterCount, change.Letters);
-        Interlocked.Add(ref _letterBytes, change.LetterBytes);
+        _totals = change.Letters;
+    }
+
+    /// <summary>Deletes the files of removed letters, once a crash can no longer restore their rows.</summary>
+    private void DeleteFiles(SpoolChange change, bool durable)
+    {
+        if (change.RemovedFiles.Count == 0) return;
+        try
+        {
+            if (!durable) Barrier();
+            _files.Delete(change.RemovedFiles);
+        }
+        catch (DatabaseException)
+        {
+            // The commit itself succeeded. The next start deletes the files.
+        }
     }
 
     private void Count(long segment, long fragments, long length)
@@ -312,6 +332,7 @@ internal sealed class SpoolIndex
         _routes.Load();
         var held = _database.Prepare("SELECT id >> 32, count(*) FROM fragments GROUP BY id >> 32");
         while (held.Step()) Count(held.Long(0), held.Long(1), length: 0);
-        (_letterCount, _letterBytes) = DeadLetterTable.Measure(_database);
+        _totals = DeadLetterTable.Measure(_database);
+        _files.Open(_database);
     }
 }

@@ -31,7 +31,7 @@ public sealed record SpoolOptions
     /// </summary>
     public double DiskShareMax { get; init; } = DiskShareDefault;
 
-    /// <summary>The part of the budget that dead letters may use. When they need more, the oldest are removed. Default
+    /// <summary>The quota of dead letters. Beyond it, they use the spool's free room until fragments need that. Default
     /// 512 MiB, at most a quarter of the budget.</summary>
     public long DeadLetterBytesMax { get; init; } = 512L << 20;
 }

@@ -41,7 +41,7 @@ internal readonly record struct OwedFragment(long Id, int Length, long Account, 
 }
 
 /// <summary>Reads the queue. It has its own connection, so that commits and reads do not wait for each other.</summary>
-internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments) : IDisposable
+internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments, LetterFiles files) : IDisposable
 {
     /// <summary>A fragment counts as lost after this many failed reads. Lanes retry, so reaching the limit takes some
     /// seconds.</summary>
@@ -229,13 +229,13 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         }
     }
 
-    public IReadOnlyList<StoredDeadLetter> ListLetters(long afterId, int countMax)
+    public IReadOnlyList<LetterHeader> ListLetters(long afterId, int countMax, bool withCopies)
     {
-        var letters = new List<StoredDeadLetter>();
+        var letters = new List<LetterHeader>();
         lock (_reading)
         {
-            _letters.Bind(1, afterId).Bind(2, countMax);
-            while (_letters.Step()) letters.Add(DeadLetterTable.Read(_letters));
+            _letters.Bind(1, afterId).Bind(2, countMax).Bind(3, withCopies ? 1 : 0);
+            while (_letters.Step()) letters.Add(DeadLetterTable.ReadHeader(_letters));
         }
 
         return letters;
@@ -248,14 +248,17 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
 
     public StoredDeadLetter? FindLetter(long id)
     {
+        StoredDeadLetter stored;
+        long file;
         lock (_reading)
         {
             _letter.Bind(1, id);
             if (!_letter.Step()) return null;
-            var letter = DeadLetterTable.Read(_letter);
+            (stored, file) = DeadLetterTable.Read(_letter);
             _letter.Reset();
-            return letter;
         }
+
+        return file == 0 ? stored : stored with { Letter = stored.Letter with { Body = files.Read(file) } };
     }
 
     public void Dispose()

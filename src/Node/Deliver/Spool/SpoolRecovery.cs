@@ -23,6 +23,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
 
     private readonly string _databasePath = Path.Combine(options.Directory, SpoolSchema.FileName);
     private readonly string _segmentsPath = Path.Combine(options.Directory, "segments");
+    private readonly LetterFiles _letterFiles = new(options.Directory);
     private bool _isIndexSetAside;
 
     /// <exception cref="SpoolException">Another process is using the spool, or a newer version created it.</exception>
@@ -61,7 +62,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
             var segmentBytes = Math.Min(SpoolOptions.SegmentBytesMax, options.BytesMax / 8);
             var segments = Hold(new SegmentStore(_segmentsPath, files, numberNext, salt, segmentBytes, disk));
             var lettersMax = Math.Min(options.DeadLetterBytesMax, options.BytesMax / 4);
-            var index = new SpoolIndex(database, segments, lettersMax);
+            var index = new SpoolIndex(database, segments, _letterFiles, lettersMax);
             var marksPath = Path.Combine(options.Directory, SendMarks.FileName);
             var idNext = FragmentId.Of(numberNext, 0);
             if (isNew)
@@ -78,9 +79,9 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
             MoveOutMissing(database, segments, index);
             var holes = new SegmentHoles(segments, index, events);
             FreeSpace(database, segments, index, holes);
-            var reader = Hold(new SpoolReader(SqliteDatabase.Open(_databasePath), segments));
+            var reader = Hold(new SpoolReader(SqliteDatabase.Open(_databasePath), segments, _letterFiles));
             var budget = new SpoolBudget(options, events);
-            budget.Measure(segments.Bytes);
+            budget.Measure(segments.Bytes + index.Letters.FileBytes);
             MigrateSettings(database);
             // Opening the file erases released lines, so it must follow FreeSpace, which makes their release durable.
             var lines = Hold(OpenHeld(database, index, isNew));
@@ -207,6 +208,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         for (var i = 2; File.Exists(aside); i++) aside = $"{_databasePath}.damaged-{stamp}-{i}";
         foreach (var suffix in Suffixes)
             if (File.Exists(_databasePath + suffix)) File.Move(_databasePath + suffix, aside + suffix);
+        _letterFiles.SetAside(aside[_databasePath.Length..]);
         FolderSync.Sync(options.Directory);
         _isIndexSetAside = true;
         events.IndexSetAside(aside, fault.Message);
@@ -244,8 +246,7 @@ internal sealed class SpoolRecovery(SpoolOptions options, SpoolEvents events, Ti
         foreach (var lost in missing)
         {
             var now = time.GetUtcNow();
-            events.FragmentLost(lost, index.SetAside(lost, now, out var change), now);
-            events.ReportEvictions(change);
+            events.FragmentLost(lost, index.SetAside(lost, now), now);
         }
     }
 

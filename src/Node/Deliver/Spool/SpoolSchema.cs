@@ -46,7 +46,9 @@ internal static class SpoolSchema
             at INTEGER NOT NULL, reason TEXT NOT NULL, status INTEGER NOT NULL, detail TEXT NOT NULL,
             uncompressed_length INTEGER NOT NULL, entries INTEGER NOT NULL, line_bytes INTEGER NOT NULL,
             timestamp_min INTEGER NOT NULL, timestamp_max INTEGER NOT NULL, body BLOB NOT NULL,
-            account INTEGER NOT NULL);
+            account INTEGER NOT NULL, state INTEGER NOT NULL, is_in_doubt INTEGER NOT NULL, length INTEGER NOT NULL,
+            stream INTEGER NOT NULL, file INTEGER NOT NULL, eviction INTEGER NOT NULL);
+        CREATE INDEX dead_letters_by_eviction ON dead_letters (eviction, tenant, stream, id, length);
         CREATE TABLE accounts (
             id INTEGER PRIMARY KEY AUTOINCREMENT, hour INTEGER NOT NULL, source TEXT NOT NULL, UNIQUE (hour, source));
         CREATE TABLE ledger (

@@ -16,9 +16,6 @@ namespace Weir.Node.Deliver.Spool;
 /// <seealso href="docs/decisions/0003-spool-segments-and-sqlite.md"/>
 public sealed class SqliteSpool : ISpool
 {
-    // The limit on the bodies held in memory by one transaction that resends dead letters.
-    private const long ResendBytesMax = 4L << 20;
-
     private readonly Lock _writing = new();
     private readonly SpoolParts _parts;
     private readonly SpoolEvents _events;
@@ -42,13 +39,15 @@ public sealed class SqliteSpool : ISpool
     {
         get
         {
-            var index = _parts.Index;
-            var bytes = _parts.Segments.Bytes + index.Fragments * SpoolIndex.RowBytes + index.LetterBytes;
-            return new SpoolUsage(bytes, _parts.Budget.BytesMax, index.Fragments, index.Letters, index.LetterBytes)
+            var letters = _parts.Index.Letters;
+            var bytes = FragmentBytes + Math.Min(letters.LetterBytes, _parts.Index.LetterQuota);
+            return new SpoolUsage(
+                bytes, _parts.Budget.BytesMax, _parts.Index.Fragments, letters.Letters, letters.LetterBytes)
             {
                 IsReduced = _parts.Budget.IsReduced,
                 Losses = _events.Losses,
                 FreedBytes = _parts.Holes.Reclaimable,
+                Copies = letters.Copies,
             };
         }
     }
@@ -140,7 +139,7 @@ public sealed class SqliteSpool : ISpool
 
     void ISpool.MeasureBudget()
     {
-        lock (_writing) _parts.Budget.Measure(_parts.Segments.Bytes);
+        lock (_writing) MeasureBudget();
     }
 
     public ValueTask<LedgerRows> ReadLedgerAsync(DateTimeOffset since, CancellationToken cancel) =>
@@ -151,18 +150,21 @@ public sealed class SqliteSpool : ISpool
 
     public ValueTask<IReadOnlyList<StoredDeadLetter>> ListDeadLettersAsync(
         long afterId, int countMax, CancellationToken cancel) =>
-        new(Task.Run(() => _parts.Reader.ListLetters(afterId, countMax), cancel));
+        new(Task.Run(() => ListLetters(afterId, countMax), cancel));
 
-    /// <exception cref="SpoolFullException">Not all letters fit. Those that fit have been queued.</exception>
-    public ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel) =>
-        new(Task.Run(() => Resend(ids, cancel), cancel));
+    ValueTask<IReadOnlyList<LetterHeader>> ISpool.ListLetterHeadersAsync(
+        long afterId, int countMax, bool withCopies, CancellationToken cancel) =>
+        new(Task.Run(() => _parts.Reader.ListLetters(afterId, countMax, withCopies), cancel));
+
+    ValueTask<StoredDeadLetter?> ISpool.FindDeadLetterAsync(long id, CancellationToken cancel) =>
+        new(Task.Run(() => _parts.Reader.FindLetter(id), cancel));
 
     public ValueTask<int> DiscardDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel) =>
         new(Task.Run(() => Discard(ids), cancel));
 
     public ValueTask DisposeAsync() => new(Task.Run(Close));
 
-    private void Commit(SpoolTransaction transaction, IReadOnlyList<long> lettersRemoved)
+    private void Commit(SpoolTransaction transaction, IReadOnlyList<long> lettersDiscarded)
     {
         lock (_writing)
         {
@@ -171,27 +173,32 @@ public sealed class SqliteSpool : ISpool
             {
                 try
                 {
-                    Write(transaction, lettersRemoved);
+                    Write(transaction, lettersDiscarded);
                     return;
                 }
                 catch (IOException fault) when (DatabaseException.IsFull(fault))
                 {
                     _isDiskFull = true;
-                    if (isSecond || !CanFree) throw new SpoolFullException(SpoolLimit.Disk, Usage, DiskFree);
+                    var hasEvicted = !isSecond && TryEvict();
+                    if (isSecond || !(CanFree || hasEvicted))
+                        throw new SpoolFullException(SpoolLimit.Disk, Usage, DiskFree);
                     FreeSpace(durable: false);
                 }
             }
         }
     }
 
-    private void Write(SpoolTransaction transaction, IReadOnlyList<long> lettersRemoved)
+    private void Write(SpoolTransaction transaction, IReadOnlyList<long> lettersDiscarded)
     {
         _parts.Held.Write(transaction);
         Place(transaction.Fragments);
         // Acknowledgements and dead letters need no sync: if they are lost, the fragment is simply sent again.
-        var durable = transaction.Fragments.Count + lettersRemoved.Count > 0
+        var durable = transaction.Fragments.Count + lettersDiscarded.Count > 0
             || transaction.Positions.Count + transaction.Forgotten.Count > 0;
-        var change = WriteIndex(transaction, lettersRemoved, durable);
+        // Letters beyond their quota take free disk space, which other programs may have used since.
+        var isAboveQuota = _parts.Index.Letters.Bytes > _parts.Index.LetterQuota;
+        if (isAboveQuota && transaction.DeadLetters.Count > 0) MeasureBudget();
+        var change = WriteIndex(transaction, lettersDiscarded, durable);
         _parts.Held.Committed();
         _events.ReportEvictions(change);
         if (transaction.Fragments.Count > 0) _isDiskFull = false;
@@ -205,6 +212,29 @@ public sealed class SqliteSpool : ISpool
         _parts.Segments.HasIdle() || _parts.Holes.HasFreed || _parts.Segments.HasIdleNewest;
 
     private long DiskFree => _parts.Budget.DiskFree;
+
+    private long FragmentBytes => _parts.Segments.Bytes + _parts.Index.Fragments * SpoolIndex.RowBytes;
+
+    private long LetterRoom => _parts.Budget.BytesMax - FragmentBytes + _parts.Holes.Reclaimable;
+
+    private void MeasureBudget() => _parts.Budget.Measure(_parts.Segments.Bytes + _parts.Index.Letters.FileBytes);
+
+    /// <summary>Evicts the dead letters beyond their quota for which a full disk has left no budget.</summary>
+    private bool TryEvict()
+    {
+        var before = _parts.Index.Letters;
+        if (before.Bytes <= _parts.Index.LetterQuota) return false;
+        try
+        {
+            MeasureBudget();
+            _events.ReportEvictions(_parts.Index.Evict(LetterRoom, _time.GetUtcNow()));
+            return _parts.Index.Letters.FileBytes < before.FileBytes;
+        }
+        catch (DatabaseException fault) when (fault.IsDiskFull)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Appends the fragments to the newest segment and gives them their ids.</summary>
     private void Place(IReadOnlyList<Fragment> fragments)
@@ -236,30 +266,32 @@ public sealed class SqliteSpool : ISpool
     private void MakeRoom(long bytes)
     {
         // Check first: writing until the disk rejects the write would use space that other programs need.
-        if (_isDiskFull && DiskFree is var free && free < bytes)
-            throw new SpoolFullException(SpoolLimit.Disk, Usage, free);
+        if (_isDiskFull && DiskFree < bytes && !TryEvict())
+            throw new SpoolFullException(SpoolLimit.Disk, Usage, DiskFree);
         if (Usage.Bytes + bytes <= _parts.Budget.BytesMax) return;
         if (_parts.Segments.TryEndIdle() || _parts.Holes.HasFreed) FreeSpace(durable: false);
-        _parts.Budget.Measure(_parts.Segments.Bytes);
+        MeasureBudget();
         var usage = Usage;
         // An empty spool accepts one commit of any size. Otherwise a commit above the budget would wait forever.
         if (usage.Bytes + bytes <= usage.BytesMax || usage.Fragments == 0) return;
         throw new SpoolFullException(SpoolLimit.Budget, usage, DiskFree);
     }
 
-    private SpoolChange WriteIndex(SpoolTransaction transaction, IReadOnlyList<long> lettersRemoved, bool durable)
+    private SpoolChange WriteIndex(SpoolTransaction transaction, IReadOnlyList<long> lettersDiscarded, bool durable)
     {
         var placed = transaction.Fragments;
         try
         {
-            var change = _parts.Index.Write(transaction, lettersRemoved, _parts.Held, durable, _time.GetUtcNow());
+            var change = _parts.Index.Write(
+                transaction, lettersDiscarded, _parts.Held, durable, LetterRoom, _time.GetUtcNow());
             _events.Committed(placed.Sum(fragment => (long)SegmentFormat.LengthOf(fragment)), transaction.Notes);
             return change;
         }
-        catch (DatabaseException fault) when (placed.Count > 0)
+        catch (IOException fault) when (placed.Count > 0)
         {
             var first = placed[0].Id;
-            _parts.Segments.Abandon(FragmentId.SegmentOf(first), FragmentId.OffsetOf(first), fault.IsDiskFull);
+            var isUncommitted = fault is not DatabaseException { IsDiskFull: false };
+            _parts.Segments.Abandon(FragmentId.SegmentOf(first), FragmentId.OffsetOf(first), isUncommitted);
             throw;
         }
     }
@@ -306,9 +338,8 @@ public sealed class SqliteSpool : ISpool
             foreach (var fragment in lost)
             {
                 var now = _time.GetUtcNow();
-                var entries = _parts.Index.SetAside(fragment, now, out var change);
+                var entries = _parts.Index.SetAside(fragment, now);
                 if (entries >= 0) _events.FragmentLost(fragment, entries, now);
-                _events.ReportEvictions(change);
             }
         }
     }
@@ -351,47 +382,25 @@ public sealed class SqliteSpool : ISpool
             && _parts.Marks.Of(lane.Id) is var mark && mark >= _parts.Reader.SpanOf(lane).FirstId ? mark : 0;
     }
 
-    private int Resend(IReadOnlyList<long> ids, CancellationToken cancel)
-    {
-        var resent = 0;
-        var fragments = new List<Fragment>();
-        var removed = new List<long>();
-        for (var (i, bytes) = (0, 0L); i < ids.Count; i++)
-        {
-            cancel.ThrowIfCancellationRequested();
-            // A letter without a body belongs to a fragment that the disk lost: there is nothing to send.
-            if (!removed.Contains(ids[i]) && _parts.Reader.FindLetter(ids[i]) is { Letter.Body.Length: > 0 } found)
-            {
-                var (lane, facts, body) = (found.Letter.Lane, found.Letter.Facts, found.Letter.Body);
-                var key = new FragmentKey(lane.Destination, lane.Tenant, lane.Partition);
-                fragments.Add(new Fragment(key, [lane.Endpoint], facts, body) { Account = found.Letter.Account });
-                removed.Add(ids[i]);
-                bytes += body.Length;
-            }
-
-            if (removed.Count == 0 || (bytes < ResendBytesMax && i < ids.Count - 1)) continue;
-            Commit(new SpoolTransaction { Fragments = fragments }, removed);
-            resent += removed.Count;
-            (fragments, removed, bytes) = ([], [], 0);
-        }
-
-        return resent;
-    }
+    private IReadOnlyList<StoredDeadLetter> ListLetters(long afterId, int countMax) =>
+    [
+        .. _parts.Reader.ListLetters(afterId, countMax, withCopies: false).Select(header =>
+            _parts.Reader.FindLetter(header.Id) ?? new StoredDeadLetter(header.Id, header.Letter)),
+    ];
 
     private int Discard(IReadOnlyList<long> ids)
     {
-        var (kept, entries) = (new List<long>(), 0L);
-        foreach (var id in ids.Distinct())
-        {
-            if (_parts.Reader.FindLetter(id) is not { Letter.Facts.Entries: var count }) continue;
-            kept.Add(id);
-            entries += count;
-        }
+        var found = ids.Distinct()
+            .SelectMany(id => _parts.Reader.ListLetters(id - 1, 1, withCopies: true).Where(header => header.Id == id))
+            .ToList();
+        if (found.Count == 0) return 0;
+        Commit(new SpoolTransaction(), found.ConvertAll(header => header.Id));
 
-        if (kept.Count == 0) return 0;
-        Commit(new SpoolTransaction(), kept);
-        _events.DeadLettersDiscarded(kept.Count, entries, "dead letters were discarded by command");
-        return kept.Count;
+        found.RemoveAll(header => header.Letter.State == LetterState.Copy);
+        var entries = found.Sum(header => (long)header.Letter.Facts.Entries);
+        if (found.Count > 0)
+            _events.DeadLettersDiscarded(found.Count, entries, "dead letters were discarded by command");
+        return found.Count;
     }
 
     private void Close()

@@ -1,5 +1,6 @@
 using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
+using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Node.Deliver.Spool;
 
@@ -51,7 +52,10 @@ internal sealed class StoppedSpool : IDisposable
     /// <summary>The number of lines that an endpoint has not accepted yet, including lines that stages hold.</summary>
     public long Waiting => _database.Number("SELECT total(entries) FROM fragments WHERE owed > 0") + Held;
 
-    public long DeadLetters => _database.Number("SELECT count(*) FROM dead_letters");
+    /// <summary>The number of dead letters without copies. The spool may not have been migrated, so the query uses no
+    /// newer column.</summary>
+    public long DeadLetters =>
+        _database.Number($"SELECT count(*) FROM dead_letters WHERE reason <> '{LetterCopies.Reason}'");
 
     /// <summary>Entries that stages hold. A spool can lack their table.</summary>
     public long Held => _database.Number("SELECT count(*) FROM sqlite_schema WHERE name = 'held'") == 0

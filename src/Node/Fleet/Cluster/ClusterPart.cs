@@ -92,7 +92,7 @@ internal sealed class ClusterPart
         Protocol.Cluster.NodeState Describe()
         {
             var state = description.Describe();
-            SpoolReport.AddTo(state.Spool, spool, events, delivery.Shortfalls, time.GetUtcNow());
+            SpoolReport.AddTo(state.Spool, spool, events, delivery, time.GetUtcNow());
             ties.Amend?.Invoke(state);
             PreviousRelease.AddFlags(state);
             state.Managed = DescribeManaged?.Invoke();

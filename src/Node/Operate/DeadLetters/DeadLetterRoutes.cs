@@ -9,6 +9,7 @@ using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Delivery.Retries;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -22,6 +23,18 @@ internal sealed record DeadLetterAnswer(
     long Id, string Node, string Destination, string Endpoint, string Tenant, string Reason, int StatusCode,
     string Detail, DateTimeOffset At, int Entries, int LineBytes, DateTimeOffset Oldest, DateTimeOffset Newest)
 {
+    /// <summary>Says when the letter is tried again. Null if it waits for an operator.</summary>
+    public string? NextStep { get; init; }
+
+    /// <summary>The earliest time of the <see cref="NextStep"/>. Null if that waits for an event.</summary>
+    public DateTimeOffset? NextAttemptAt { get; init; }
+
+    public static DeadLetterAnswer Of(string node, LetterHeader header, PlannedRetry? retry) =>
+        Of(node, new StoredDeadLetter(header.Id, header.Letter)) with
+        {
+            NextStep = retry?.Text, NextAttemptAt = retry?.At,
+        };
+
     public static DeadLetterAnswer Of(string node, StoredDeadLetter stored)
     {
         var letter = stored.Letter;

@@ -79,7 +79,9 @@ internal static class DeadLettersCommand
         table.Print(client.Screen);
         if (shown.Count < letters.Count)
             client.Screen.WriteLine($"and {letters.Count - shown.Count} more of other nodes: {Screen.ListAllHint}");
-        if (client.Screen.Width is not null) PrintCauses(letters, client.Screen);
+        if (client.Screen.Width is null) return ExitCodes.Done;
+        PrintCauses(letters, client.Screen);
+        PrintRetries(letters, client.Screen);
         return ExitCodes.Done;
     }
 
@@ -108,6 +110,22 @@ internal static class DeadLettersCommand
             var entries = Amount.Of(cause.Sum(letter => (long)letter.Entries), "entry", "entries");
             screen.WriteLine($"{cause.Key.Code}: {entries} in {Amount.Of(cause.Count(), "dead letter")}");
         }
+    }
+
+    /// <summary>Says for each cause when its letters are tried next, and how many others need an operator.</summary>
+    internal static void PrintRetries(List<DeadLetterAnswer> letters, Screen screen)
+    {
+        var retried = letters.FindAll(letter => letter.NextStep is not null);
+        if (retried.Count == 0) return;
+        screen.WriteLine();
+        foreach (var cause in retried.GroupBy(letter => letter.Reason))
+        {
+            var next = cause.MinBy(letter => letter.NextAttemptAt)!.NextStep;
+            screen.WriteLine($"{Amount.Of(cause.Count(), "dead letter")} with {cause.Key}: {next}");
+        }
+
+        var waiting = letters.Count - retried.Count;
+        if (waiting > 0) screen.WriteLine($"{Amount.Of(waiting, "dead letter waits", "dead letters wait")} for you");
     }
 
     private static string ContentOf(DeadLetterAnswer letter) =>

@@ -113,7 +113,6 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
         }
 
         var isPreview = query.ContainsKey("preview") && query["preview"] != "false";
-        chosen.RemoveAll(part => part.BacklogFragments == 0);
         var (done, errors) = await AskAsync<StreamDiscardResult>(chosen, key => new Request
         {
             DiscardStreams = new() { Lane = LanePauses.IdOf(key), Selector = selector, IsPreview = isPreview },

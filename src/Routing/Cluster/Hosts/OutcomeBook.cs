@@ -36,9 +36,11 @@ internal sealed class OutcomeBook(ILaneQueue lane, PushingContext context)
             .. outcome.Letters.Where(one => (uint)one.Fragment < count)
                 .Select(one => LetterOf(one, finished[one.Fragment])),
         ];
+        var unverified = finished.Zip(outcome.Unverified, (fragment, lines) =>
+            new UnverifiedLines(fragment.Account, lines) { AcceptedBy = outcome.AcceptedBy });
         lane.Acknowledge(
             finished, letters, one => outcome.Finished[finished.IndexOf(one)] is { Length: > 0 } word ? word : null,
-            [.. finished.Zip(outcome.Unverified, (fragment, lines) => new UnverifiedLines(fragment.Account, lines))]);
+            [.. unverified]);
         inFlight.RemoveRange(0, count);
         _entries.Add(entries);
         _bytes.Add((long)bytes);
@@ -73,10 +75,12 @@ internal sealed class OutcomeBook(ILaneQueue lane, PushingContext context)
         var (facts, body) = refused.Body.IsEmpty
             ? (fragment.Facts, fragment.Body.ToArray()) : (refused.Contents.ToFacts(), refused.Body.Memory);
         context.Refusals.Add(lane.Key, refused.Reason, refused.Status, refused.Detail, facts.Entries);
+        var why = new Rejection(refused.Reason, refused.Status, refused.Detail);
         var letter = new DeadLetter(
             lane.Key, facts, body, refused.Reason, refused.Status, refused.Detail, context.Time.GetUtcNow())
         {
             Account = fragment.Account,
+            IsInDoubt = why.KeepsDoubt && !refused.IsAbsent,
         };
         lane.Refusals.Add(letter);
         return letter;

@@ -126,23 +126,38 @@ internal sealed record WritersRoute(IWriterCalls Calls, WriterAddresses Addresse
     internal override async ValueTask<int[]?> FindPresentAsync(
         LaneKey lane, Fragment lines, TimeProvider time, CancellationToken cancel)
     {
+        if (lines.Body.Length > OfferLimits.ChunkBytesMax) return []; // too large for a message: it is not found
+
+        var body = ByteString.CopyFrom(lines.Body.Span);
+        var lookup = new LineLookup { Body = body, Contents = lines.Facts.ToContents() };
+        var answer = await AskAsync(lane, lookup, time, cancel);
+        return answer?.IsLookedUp == true ? [.. answer.Present] : null;
+    }
+
+    internal override async ValueTask<CopyVerdict> JudgeCopiesAsync(
+        LaneKey lane, string acceptedBy, TimeProvider time, CancellationToken cancel)
+    {
+        var answer = await AskAsync(lane, new LineLookup { AcceptedBy = acceptedBy }, time, cancel);
+        return (CopyVerdict)(answer?.CopyVerdict ?? 0);
+    }
+
+    /// <returns>Null if no writer has answered.</returns>
+    private async ValueTask<WriterMessage?> AskAsync(
+        LaneKey lane, LineLookup lookup, TimeProvider time, CancellationToken cancel)
+    {
         var endpoint = Find(lane);
         var address = Addresses.Choose(null);
         if (endpoint is null || address is null) return null;
-        if (lines.Body.Length > OfferLimits.ChunkBytesMax) return []; // too large for a message: count it as absent
 
-        var lookup = new LineLookup
-        {
-            Destination = endpoint.Destination, Endpoint = endpoint.Name, Tenant = lane.Tenant,
-            Body = ByteString.CopyFrom(lines.Body.Span), Contents = lines.Facts.ToContents(),
-        };
+        lookup.Destination = endpoint.Destination;
+        lookup.Endpoint = endpoint.Name;
+        lookup.Tenant = lane.Tenant;
         using var call = new TimedCall<HostMessage, WriterMessage>(
             Calls.Offer(address), OfferLimits.TurnMax, time, cancel);
         try
         {
             await call.SendAsync(new HostMessage { Lookup = lookup });
-            var answer = await call.ReceiveAsync();
-            return answer.IsLookedUp ? [.. answer.Present] : null;
+            return await call.ReceiveAsync();
         }
         catch (CallException)
         {

@@ -89,7 +89,10 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             return new DeadLettersView(
                 _live.Sum(member => member.State.Spool?.DeadLetters ?? 0)
                     + destinations.Sum(one => one.BrokerDeadLetters ?? 0),
-                destinations.Sum(one => one.RefusedLately));
+                destinations.Sum(one => one.RefusedLately))
+            {
+                Retried = _live.Sum(member => member.State.Spool?.RetriedLetters ?? 0),
+            };
         }
     }
 

@@ -157,7 +157,11 @@ public sealed record DestinationView(
 
 /// <param name="Kept">The number of dead letters in spools and in the broker.</param>
 /// <param name="RefusedLately">Entries that endpoints refused in the last five minutes.</param>
-public sealed record DeadLettersView(long Kept, long RefusedLately);
+public sealed record DeadLettersView(long Kept, long RefusedLately)
+{
+    /// <summary>The part of <see cref="Kept"/> that is retried without an operator.</summary>
+    public long Retried { get; init; }
+}
 
 /// <param name="Nodes">Brokers that members are connected to.</param>
 /// <param name="Alarms">The reasons why brokers block publishing.</param>

@@ -4,23 +4,24 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Overview;
 
-/// <summary>Finds dead letters from earlier rejections, which are kept until an operator resends or discards
-/// them.</summary>
+/// <summary>Finds dead letters from earlier rejections that wait for an operator. Each node reports the ones that it
+/// retries itself.</summary>
 internal sealed class DeadLetterProblems : IProblemKind
 {
     public IEnumerable<Problem> Find(ClusterFacts facts)
     {
         // Current rejections are reported as the lane's problem.
-        if (facts.DeadLetters is not { Kept: > 0 and var kept, RefusedLately: 0 }) yield break;
-        // Check for a Loki destination: only dead letters of loki.write need a setting changed before a resend.
-        var hasLines = facts.Destinations.Any(destination => FragmentKinds.Of(destination.Id) == FragmentKind.LokiPush);
+        var kept = CountWaiting(facts);
+        if (kept <= 0 || facts.DeadLetters.RefusedLately > 0) yield break;
         var writers = facts.Shown.Where(member => member.IsWriter).ToList();
-        var fault = RejectionFaults.DeadLetters.Create().With("count", kept).With("has_lines", hasLines)
+        var fault = RejectionFaults.DeadLetters.Create().With("count", kept)
             .With(Fault.Promtail, writers.Exists(writer => writer.State.IsPromtail));
         var remedy = fault.RemedyParts with { ReloadsWriters = facts.Shown.Count > 1 || writers.Count == 0 };
         yield return Problem.Create(fault, "", "dead letters", "deadletters", null).WithRemedy(remedy);
     }
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
-        $"{Amount.Of(facts.DeadLetters.Kept, "dead letter")} to resend or discard";
+        $"{Amount.Of(CountWaiting(facts), "dead letter")} to resend or discard";
+
+    private static long CountWaiting(ClusterFacts facts) => facts.DeadLetters.Kept - facts.DeadLetters.Retried;
 }

@@ -2,6 +2,7 @@ using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
 using Weir.Routing.Delivery.Pushing.Pushes;
+using Weir.Routing.Delivery.Pushing.Sending;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Cluster.Writers;
@@ -20,11 +21,19 @@ internal static class HostLookups
         var answer = new WriterMessage { Incarnation = intake.Context.Incarnation, IsLookedUp = false };
         var endpoint = intake.FindEndpoint(lookup.Destination, lookup.Endpoint);
         var refusal = intake.FindRefusal(host, new Proposal { Tenant = lookup.Tenant }, endpoint);
-        var lines = ReadLines(lookup);
-        if (endpoint is null || refusal is not null || lines is null) return answer;
+        if (endpoint is null || refusal is not null) return answer;
 
         using var late = new CancellationTokenSource(TimeMax, intake.Context.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
+        if (lookup.AcceptedBy.Length > 0)
+        {
+            answer.CopyVerdict = (int)await ReceiverProbe.JudgeCopiesAsync(
+                endpoint, lookup.Tenant, lookup.AcceptedBy, either.Token);
+            return answer;
+        }
+
+        var lines = ReadLines(lookup);
+        if (lines is null) return answer;
         var lane = new LaneKey(lookup.Destination, endpoint.Name, lookup.Tenant, 0);
         // Register the tenant during the lookup, so that its metrics are removed afterwards unless a slot uses them.
         intake.Context.Events.Lanes.Add(lane.Destination, lane.Tenant);

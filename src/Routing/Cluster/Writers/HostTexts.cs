@@ -35,7 +35,7 @@ internal static partial class HostTexts
     /// <param name="address">The endpoint's host and port.</param>
     public static string OfLetter(DeadLetter letter, bool isJoined, string address)
     {
-        if (letter.StatusCode == 0 && letter.Reason == DropReason.IngesterError)
+        if (letter.StatusCode == 0 && letter.Reason is DropReason.IngesterError or DropReason.RetriesExhausted)
             return "the writer got no response from the endpoint";
         var text = isJoined && !SampleRefusal.IsFixedPhrase(letter.Detail) ? KeepOwn(letter) : letter.Detail;
         // Keep the words that identify the kind of rejection, even if they were in a line about another host's stream

@@ -20,6 +20,7 @@ internal sealed class Offer
     private readonly List<OfferedLetter> _letters = [];
     private readonly TaskCompletionSource<Outcome> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int[]? _unverified;
+    private string _acceptedBy = "";
     private byte[]? _buffer;
     private long _leasedAt;
     private long _begunTo = long.MinValue;
@@ -176,10 +177,11 @@ internal sealed class Offer
         _letters.Add(letter);
     }
 
-    public void AddUnverified(Fragment fragment, int lines)
+    public void AddUnverified(Fragment fragment, UnverifiedLines unverified)
     {
+        if (unverified.AcceptedBy.Length > 0) _acceptedBy = unverified.AcceptedBy;
         _unverified ??= new int[Fragments.Count];
-        _unverified[PlaceOf(fragment)] += lines;
+        _unverified[PlaceOf(fragment)] += unverified.Lines;
     }
 
     /// <summary>Releases the memory and publishes the outcome. No push of the offer may be in flight.</summary>
@@ -188,6 +190,7 @@ internal sealed class Offer
         var outcome = new Outcome
         {
             IsRestInDoubt = HasBegun, FailingStreams = { FailingStreams }, IsStillFailing = IsStillFailing,
+            AcceptedBy = _acceptedBy,
         };
         lock (_memory)
         {

@@ -181,9 +181,9 @@ internal sealed class Pusher : ILaneQueue, IPushGate
                 }
             }
 
-            foreach (var (account, lines) in unverified ?? [])
+            foreach (var lines in unverified ?? [])
             {
-                var fragment = fragments.Find(candidate => candidate.Account == account);
+                var fragment = fragments.Find(candidate => candidate.Account == lines.Account);
                 if (fragment is not null) _taken[fragment].AddUnverified(fragment, lines);
             }
 
@@ -393,7 +393,7 @@ internal sealed class Pusher : ILaneQueue, IPushGate
     private OfferedLetter Describe(DeadLetter letter, bool isJoined) => new()
     {
         Body = UnsafeByteOperations.UnsafeWrap(letter.Body), Contents = letter.Facts.ToContents(),
-        Reason = letter.Reason, Status = letter.StatusCode,
+        Reason = letter.Reason, Status = letter.StatusCode, IsAbsent = !letter.IsInDoubt,
         Detail = HostTexts.OfLetter(letter, isJoined, _slot.Endpoint.Host),
     };
 }

@@ -172,7 +172,7 @@ internal sealed class FileConverter(Section root, SourceFile file, DiagnosticBag
         }
         section.Copy(ClientFields.Endpoint, endpoint);
         if (section.Flag("drop_rate_limited_batches") == true) endpoint.Set("retry_on_http_429", "false");
-        if (TimeShardingComment.IsSet(file, diagnostics)) endpoint.Set("time_sharding", "true");
+        if (TimeShardingComment.IsOff(file, diagnostics)) endpoint.Set("time_sharding", "false");
         return endpoint;
     }
 

@@ -7,16 +7,16 @@ namespace Weir.Routing.Configuration.Promtail;
 /// unknown fields, and must still accept the file after <c>weir giveback</c>.</summary>
 internal static partial class TimeShardingComment
 {
-    public const string Hint = "write the comment line \"# weir: time_sharding: true\", which Promtail ignores";
+    public const string Hint = "write the comment line \"# weir: time_sharding: false\", which Promtail ignores";
 
-    public static bool IsSet(SourceFile file, DiagnosticBag diagnostics)
+    public static bool IsOff(SourceFile file, DiagnosticBag diagnostics)
     {
         var comment = Comment().Match(file.Text);
         if (!comment.Success) return false;
         var isSet = ScalarReader.Flag(comment.Groups[1].Value);
         if (isSet is null)
             diagnostics.Warning(new(file, comment.Index, comment.Length), "this comment has no effect", Hint);
-        return isSet == true;
+        return isSet == false;
     }
 
     [GeneratedRegex(@"^[ \t]*# *weir: *time_sharding(?: *: *(\w+))?", RegexOptions.Multiline)]

@@ -2,6 +2,7 @@ using Weir.Protocol.Checksums;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
+using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 
@@ -24,6 +25,9 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
 
     private const int AnswerBytesMax = 64 * 1024 * 1024;
     private const int HourSeconds = 3600;
+
+    /// <summary>The filter that leaves out all pieces of a split line except the first.</summary>
+    private const string WholeLines = $" | {SplitLines.PartName}=\"\"";
 
     private readonly string _tenant = endpoint.ResolveTenant(tenant);
     private volatile bool _showsAllStored;
@@ -48,7 +52,7 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
             foreach (var (first, last) in SpansOf(hours.Select(hour => hour.Key.Hour)))
             {
                 var within = hours.FindAll(hour => hour.Key.Hour >= first && hour.Key.Hour <= last);
-                yield return new CountQuery(hours[0].Stream.Narrow(selector), first, last, within);
+                yield return new CountQuery(hours[0].Stream.Narrow(selector) + WholeLines, first, last, within);
             }
         }
     }
@@ -147,7 +151,7 @@ internal sealed class AuditReader(EndpointSettings endpoint, string tenant)
     }
 
     private static string Select(AuditedHour hour) =>
-        hour.Stream.Narrow(StreamSelectors.Of([hour.Stream.Names])[0].Selector);
+        hour.Stream.Narrow(StreamSelectors.Of([hour.Stream.Names])[0].Selector) + WholeLines;
 
     /// <summary>Groups hours into as few time ranges as Loki's limit on the query length allows.</summary>
     private static IEnumerable<(int First, int Last)> SpansOf(IEnumerable<int> hours)

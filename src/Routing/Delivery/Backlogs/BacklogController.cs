@@ -76,18 +76,20 @@ internal sealed class BacklogController(
 
     /// <summary>Moves a backlog to another endpoint at an operator's request.</summary>
     /// <param name="tenant">Null for all tenants.</param>
+    /// <param name="addLettersAsync">Adds dead letters to the backlog. It runs while the lanes are stopped.</param>
     /// <returns>The number of fragments, or null if the destination has no endpoint <paramref name="to"/>.</returns>
     /// <exception cref="IOException">The disk failed or is full.</exception>
     public async ValueTask<long?> MoveAsync(
-        string destination, string from, string? tenant, string to, CancellationToken cancel)
+        string destination, string from, string? tenant, string to,
+        Func<Func<LaneKey, bool>, ValueTask> addLettersAsync, CancellationToken cancel)
     {
         if (lanes.GetRoutes(destination).FirstOrDefault(route => route.Name == to) is not { } target) return null;
         var fragments = 0L;
         await RerouteAsync(async () =>
         {
-            var moved = lanes.Describe().FindAll(one => from != to && one.BacklogFragments > 0
-                && one.Lane.Destination == destination && one.Lane.Endpoint == from
-                && (tenant is null || one.Lane.Tenant == tenant));
+            await lanes.StopAsync(IsMoved);
+            await addLettersAsync(IsMoved);
+            var moved = lanes.Describe().FindAll(one => one.BacklogFragments > 0 && IsMoved(one.Lane));
             var actions = moved.ConvertAll(one => BacklogRouter.PlanSuccession(one.Lane, target));
             var sharedBefore = _divider.FragmentsShared;
             _divider.Forget(moved.Select(one => one.Lane));
@@ -96,12 +98,17 @@ internal sealed class BacklogController(
                 ? _divider.FragmentsShared - sharedBefore : moved.Sum(one => one.BacklogFragments);
         }, cancel);
         return fragments;
+
+        bool IsMoved(LaneKey lane) => from != to && lane.Destination == destination && lane.Endpoint == from
+            && (tenant is null || lane.Tenant == tenant);
     }
 
     /// <summary>Gives the backlog of a held lane to another tenant, oldest fragments first.</summary>
     /// <param name="timeMax">After this time, no further transaction starts.</param>
+    /// <param name="addLettersAsync">Commits all acknowledgements, and adds dead letters to the backlog.</param>
     public async ValueTask<TenantMoveResult> MoveTenantAsync(
-        TenantMove move, TimeSpan timeMax, CancellationToken cancel)
+        TenantMove move, TimeSpan timeMax, Func<Func<LaneKey, bool>, ValueTask> addLettersAsync,
+        CancellationToken cancel)
     {
         var startedAt = time.GetTimestamp();
         var storedBy = move.MinAge > TimeSpan.Zero ? time.GetUtcNow() - move.MinAge : DateTimeOffset.MaxValue;
@@ -115,7 +122,7 @@ internal sealed class BacklogController(
                 await lanes.StopAsync(move.Affects);
                 try
                 {
-                    await committer.RunBetweenCommitsAsync(() => default, cancel, afterAcknowledgements: true);
+                    await addLettersAsync(lane => lane == move.Lane.Whole);
                     var held = (await spool.ListBacklogsAsync(cancel))
                         .Where(one => one.Lane.Whole == move.Lane.Whole).ToList();
 

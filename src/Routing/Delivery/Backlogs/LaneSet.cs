@@ -34,6 +34,8 @@ internal sealed class LaneSet(
             .Select(name => new EndpointRoute(name, _ => TenantRule.Hold, default)),
     ];
 
+    private static readonly TimeSpan ProbeTimeMax = TimeSpan.FromSeconds(10);
+
     private readonly RunnerFactory _runners = new(spool, committer, context, fleet, random);
     private readonly OvertakenMarks _overtaken = new(spool.PositionsAtOpen, committer);
     private readonly Window _window = new();
@@ -49,6 +51,8 @@ internal sealed class LaneSet(
     private bool _areStartsSuspended;
 
     public bool IsInFleet => fleet is not null;
+
+    public AcceptedStreams AcceptedStreams { get; } = new(context.Time);
 
     public StaleLanes Stale { get; } = new(spool);
 
@@ -288,9 +292,36 @@ internal sealed class LaneSet(
     public ValueTask<int[]?> FindPresentAsync(LaneKey lane, Fragment lines, CancellationToken cancel)
     {
         if (fleet?.Forwards(lane) == true) return fleet.FindPresentAsync(lane, lines, context.Time, cancel);
-        EndpointSettings? endpoint;
-        lock (_gate) endpoint = _destinations.GetValueOrDefault(lane.Destination).Settings?.EndpointOf(lane.Endpoint);
+        var endpoint = FindEndpoint(lane);
         return endpoint is null ? default : Reconciliation.FindPresentAsync(lane, endpoint, lines, context, cancel);
+    }
+
+    /// <inheritdoc cref="ReceiverProbe.JudgeCopiesAsync"/>
+    public async ValueTask<CopyVerdict> JudgeCopiesAsync(LaneKey lane, string acceptedBy, CancellationToken cancel)
+    {
+        if (fleet?.Forwards(lane) == true) return await fleet.JudgeCopiesAsync(lane, acceptedBy, context.Time, cancel);
+        var endpoint = FindEndpoint(lane);
+        if (endpoint is null) return CopyVerdict.Keep;
+
+        using var late = new CancellationTokenSource(ProbeTimeMax, context.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, late.Token);
+        return await ReceiverProbe.JudgeCopiesAsync(endpoint, lane.Tenant, acceptedBy, either.Token);
+    }
+
+    /// <summary>Lists all lanes of an endpoint and tenant.</summary>
+    public Lane[] ListGroup(LaneKey lane)
+    {
+        lock (_gate) return _groups.GetValueOrDefault(lane.Whole)?.Lanes ?? [];
+    }
+
+    /// <summary>Returns the latest <see cref="Lane.DeliveredAt"/> of each endpoint, over all its tenants.</summary>
+    public Dictionary<(string Destination, string Endpoint), long> ListLastDeliveries()
+    {
+        lock (_gate)
+        {
+            return _lanes.Values.GroupBy(lane => (lane.Key.Destination, lane.Key.Endpoint))
+                .ToDictionary(endpoint => endpoint.Key, endpoint => endpoint.Max(lane => lane.DeliveredAt));
+        }
     }
 
     /// <summary>Stops counting the entries of a dead letter as rejected, because they are being resent or were found at
@@ -332,6 +363,11 @@ internal sealed class LaneSet(
         }
 
         ReleaseTenants(expired);
+    }
+
+    private EndpointSettings? FindEndpoint(LaneKey lane)
+    {
+        lock (_gate) return _destinations.GetValueOrDefault(lane.Destination).Settings?.EndpointOf(lane.Endpoint);
     }
 
     private async ValueTask StopRunnersAsync(Func<LaneKey, LaneRunner, bool> which)
@@ -412,7 +448,7 @@ internal sealed class LaneSet(
         if (!_groups.TryGetValue(key.Whole, out var group)) _groups[key.Whole] = group = new LaneGroup();
         var lane = new Lane(key, spool, committer, window, context.Time)
         {
-            Group = group, Progress = Progress, Overtaken = _overtaken,
+            Group = group, Progress = Progress, Overtaken = _overtaken, Delivered = AcceptedStreams.Add,
         };
         group.Add(lane);
         return _lanes[key] = lane;

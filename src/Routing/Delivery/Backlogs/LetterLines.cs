@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Fragments;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Fragments;
+using Weir.Routing.Delivery.Pushing.Bodies;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Backlogs;
@@ -27,7 +29,8 @@ internal static class LetterLines
         {
             if (token == PushToken.Entry)
             {
-                lines.Add(new LetterLine(stream, reader.Timestamp, reader.Line.ToArray(), Copy(reader.Metadata)));
+                var metadata = SplitLines.CopyMetadata(reader.Metadata);
+                lines.Add(new LetterLine(stream, reader.Timestamp, reader.Line.ToArray(), metadata));
                 continue;
             }
 
@@ -36,6 +39,24 @@ internal static class LetterLines
         }
 
         return lines.Count == letter.Facts.Entries ? lines : [];
+    }
+
+    /// <returns>Null if the letter is malformed or has no body.</returns>
+    public static PushEntries? Decode(DeadLetter letter, SnappyEncoders encoders)
+    {
+        if (letter.Body.IsEmpty) return null;
+        var whole = new Fragment(default, [], letter.Facts, letter.Body);
+        var entries = PushEntries.Read(FragmentKinds.Of(letter.Lane.Destination), [whole], encoders);
+        return entries?.Count > 0 ? entries : null;
+    }
+
+    /// <returns>One letter with these entries of a letter, or none if there are no entries.</returns>
+    public static DeadLetter[] Cut(DeadLetter letter, PushEntries entries, int[] places)
+    {
+        if (places.Length == 0) return [];
+        if (places.Length == entries.Count) return [letter];
+        var part = entries.Slice(places);
+        return [letter with { Facts = part.Facts, Body = part.Pieces[0] }];
     }
 
     /// <returns>A push request with one element for each stream, oldest line first.</returns>
@@ -68,17 +89,5 @@ internal static class LetterLines
         }
 
         return tally.Take();
-    }
-
-    private static byte[] Copy(MetadataReader metadata)
-    {
-        var copy = new ArrayBufferWriter<byte>();
-        while (metadata.Read())
-        {
-            var pair = copy.GetSpan(PushRequestWriter.MetadataBytes(metadata.Name.Length, metadata.Value.Length));
-            copy.Advance(PushRequestWriter.WriteMetadata(pair, metadata.Name, metadata.Value));
-        }
-
-        return copy.WrittenSpan.ToArray();
     }
 }

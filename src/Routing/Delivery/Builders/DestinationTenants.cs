@@ -34,10 +34,8 @@ internal sealed class DestinationTenants
     /// <summary>Configured tenants are always admitted, so that stray ids cannot displace them.</summary>
     public TenantAdmission Admit(string tenant, DestinationSettings settings)
     {
-        var isConfigured = tenant == settings.TenantChoice.Id
-            || settings.Tenants.Values.Any(routing => routing.Listed.Contains(tenant));
-        if (isConfigured || TryUse(tenant, settings.TenantsMax)) return new TenantAdmission(tenant, IsSurplus: false);
-
+        if (IsConfigured(tenant, settings) || TryUse(tenant, settings.TenantsMax))
+            return new TenantAdmission(tenant, IsSurplus: false);
         lock (_gate)
         {
             if (_surplus.Count < Math.Max(settings.TenantsMax, SurplusMin)) _surplus.Add(tenant);
@@ -63,6 +61,19 @@ internal sealed class DestinationTenants
         }
     }
 
+    /// <summary>Admits a tenant whose dead letters wait for a place. New data goes first, so a tenth of the places
+    /// stays free, and none is given while other tenants are rejected.</summary>
+    public bool TryReadmit(string tenant, DestinationSettings settings)
+    {
+        if (IsConfigured(tenant, settings)) return true;
+        lock (_gate)
+        {
+            if (_tenants.Contains(tenant)) return true;
+            var hasPlace = !_isFull && _tenants.Count < settings.TenantsMax - settings.TenantsMax / 10;
+            return hasPlace && _tenants.Add(tenant);
+        }
+    }
+
     /// <summary>Removes all admitted tenants that are not in <paramref name="used"/>, and all surplus tenants that are
     /// not in <paramref name="surplus"/>.</summary>
     public void Keep(IReadOnlySet<string> used, IReadOnlySet<string> surplus)
@@ -79,4 +90,7 @@ internal sealed class DestinationTenants
             _isFull = false;
         }
     }
+
+    private static bool IsConfigured(string tenant, DestinationSettings settings) =>
+        tenant == settings.TenantChoice.Id || settings.Tenants.Values.Any(routing => routing.Listed.Contains(tenant));
 }

@@ -350,6 +350,8 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
     private static FaultLevel? GetLevel(LaneStatus lane) => lane switch
     {
         { State: LaneState.Retrying, RefusedLately: 0 } when LaneErrors.IsFirstFailure(lane.Fault) => null,
+        { State: LaneState.Idle or LaneState.Sending, RefusedLately: > 0, Fault.Level: FaultLevel.Warning } =>
+            FaultLevel.Warning,
         { State: LaneState.Misconfigured or LaneState.Retrying } or { RefusedLately: > 0 }
             or { State: LaneState.Orphaned, BacklogFragments: > 0 } => FaultLevel.Error,
         { State: LaneState.Throttled, Trend: not LagTrend.CatchingUp } when lane.OldestAge >= LagMax =>

@@ -143,7 +143,8 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     [Range(Min = "1ms"), Clamped]
     public TimeSpan MaxBackoffPeriod { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Failed pushes after which the lines become a dead letter. 0 or not set: they are retried until they are
+    /// <summary>Failed pushes after which the lines become a dead letter, which is sent again after the endpoint's
+    /// next success. 0 or not set: they are retried until they are
     /// accepted.</summary>
     [Argument("max_backoff_retries")]
     [Range(Min = "0"), Clamped]
@@ -156,7 +157,7 @@ public sealed record EndpointOptions : IValidated, IEndpointOptions
     /// <summary>Whether lines that Loki rejects as too far behind are sent again with a <c>__time_shard__</c> label.
     /// This adds a stream for each hour or day of such lines.</summary>
     [Argument("time_sharding")]
-    public bool TimeSharding { get; init; }
+    public bool TimeSharding { get; init; } = true;
 
     /// <summary>Authentication, TLS and proxy.</summary>
     [Inline]

@@ -4,8 +4,8 @@ namespace Weir.Routing.Delivery.Lanes;
 /// the same as Alloy's.</summary>
 public static class DropReason
 {
-    /// <summary>The endpoint rejected the entries, or was unreachable for as many attempts as the configuration
-    /// allows.</summary>
+    /// <summary>The endpoint rejected the entries. In metrics, it also stands for
+    /// <see cref="RetriesExhausted"/>.</summary>
     public const string IngesterError = "ingester_error";
 
     /// <summary>The endpoint returned 429, and retries after 429 are disabled.</summary>
@@ -71,6 +71,9 @@ public static class DropReason
     /// stream.</summary>
     public const string ServerError = "server_error";
 
+    /// <summary>The endpoint failed for as many attempts as the configuration allows.</summary>
+    internal const string RetriesExhausted = "retries_exhausted";
+
     /// <summary>The fragment exceeds the broker's maximum message size.</summary>
     public const string MessageTooLarge = "message_too_large";
 
@@ -82,7 +85,7 @@ public static class DropReason
 
     /// <summary>Whether an endpoint's answer can give this reason.</summary>
     internal static bool IsRejection(string reason) => reason is IngesterError or RateLimited or IngestionBlocked
-        or TenantRefused or PartlyStored or Unconfirmed or StreamLimitReached or ServerError;
+        or TenantRefused or PartlyStored or Unconfirmed or StreamLimitReached or ServerError or RetriesExhausted;
 
     /// <summary>Whether the metrics count a drop with this reason as intentional, and not as a failure. The
     /// configuration asks for these drops.</summary>

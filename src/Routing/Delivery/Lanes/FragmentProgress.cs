@@ -20,7 +20,16 @@ internal enum EntryState : byte
 }
 
 /// <summary>Why entries become a dead letter.</summary>
-internal sealed record Rejection(string Reason, int Status, string Detail);
+internal sealed record Rejection(string Reason, int Status, string Detail)
+{
+    /// <inheritdoc cref="Foundation.Ports.DeadLetter.IsInDoubt"/>
+    public bool IsInDoubt { get; init; }
+
+    /// <summary>Whether a retry could duplicate entries that an earlier attempt has stored. The endpoint would have
+    /// rejected invalid entries in that attempt too.</summary>
+    public bool KeepsDoubt =>
+        Reason is DropReason.StreamLimitReached or DropReason.IngestionBlocked or DropReason.RetriesExhausted;
+}
 
 /// <summary>Consecutive entries of a fragment that have the same state.</summary>
 /// <param name="Why">The reason for rejected entries; null for all other states.</param>

@@ -41,6 +41,7 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     private long _droppedEntries;
     private long _addedBytes;
     private long _settledTo;
+    private long _deliveredAt = long.MinValue;
     private volatile bool _isAtBarrier;
     private bool _hasLargeRead; // holds a large-read permit, until the read's last fragment is released
     private long _usedAt = time.GetTimestamp();
@@ -63,6 +64,9 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
     public ProgressStore? Progress { get; init; }
 
     public OvertakenMarks? Overtaken { get; init; }
+
+    /// <summary>Called with the fragments of each push that made no dead letter.</summary>
+    public Action<List<Fragment>>? Delivered { get; init; }
 
     public bool KeepsProgress => Progress is not null;
 
@@ -110,7 +114,10 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         }
     }
 
-    public LaneRefusals Refusals { get; } = new(key, time);
+    public LaneRefusals Refusals { get; } = new(key, time) { RetriesLetters = key.Endpoint != LaneKey.Broker };
+
+    /// <summary>The timestamp of the last push that made no dead letter.</summary>
+    public long DeliveredAt => Volatile.Read(ref _deliveredAt);
 
     public bool IsEmpty
     {
@@ -269,8 +276,14 @@ internal sealed class Lane(LaneKey key, ISpool spool, Committer committer, Windo
         List<Fragment> fragments, IReadOnlyList<DeadLetter> letters, Func<Fragment, string?>? outcomeOf = null,
         IReadOnlyList<UnverifiedLines>? unverified = null)
     {
-        committer.Acknowledge(
-            Acknowledgements.Create(key.Endpoint, fragments, letters, outcomeOf, unverified), letters);
+        var acknowledgements = Acknowledgements.Create(key.Endpoint, fragments, letters, outcomeOf, unverified);
+        if (letters.Count == 0)
+        {
+            Volatile.Write(ref _deliveredAt, time.GetTimestamp());
+            Delivered?.Invoke(fragments);
+        }
+
+        committer.Acknowledge(acknowledgements, LetterCopies.AddTo(letters, key, fragments, unverified, time));
         Remove(fragments);
     }
 

@@ -7,7 +7,7 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Lanes;
 
-/// <summary>Counts the entries of a lane that its endpoint has permanently rejected, in total and in the last few
+/// <summary>Counts the entries of a lane that its endpoint has rejected, in total and in the last few
 /// minutes. Thread-safe.</summary>
 internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
 {
@@ -25,18 +25,26 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
     private long _bucket;
     private long _all;
 
+    /// <summary>Whether the letters are stored in this node's spool, from which they are retried.</summary>
+    public bool RetriesLetters { get; init; }
+
     public void Add(DeadLetter letter)
     {
         // For duplicate samples, name a series: Prometheus's response has none, and it helps to find the second sender.
         var isDuplicate = FragmentKinds.Of(lane.Destination) == FragmentKind.RemoteWrite
             && Rejections.Classify(letter.Detail) == RejectionFaults.DuplicateSamples;
         var example = isDuplicate ? FindSeries(letter) : null;
-        Add(letter.Facts.Entries, letter.Reason, letter.StatusCode, letter.Detail, example);
+        // Whether a lookup is possible is not known here, so unconfirmed letters stay an error until theirs.
+        var isRetried = RetriesLetters
+            && LetterRules.Decide(letter).Step is not (LetterStep.AwaitOperator or LetterStep.LookUp);
+        Add(letter.Facts.Entries, letter.Reason, letter.StatusCode, letter.Detail, example, isRetried);
     }
 
     /// <param name="detail">The text of the endpoint's response.</param>
     /// <param name="example">One of the rejected series, for the fault to name.</param>
-    public void Add(int entries, string reason, int status, string detail, string? example = null)
+    /// <param name="isRetried">Whether the entries are sent again without an operator.</param>
+    public void Add(
+        int entries, string reason, int status, string detail, string? example = null, bool isRetried = false)
     {
         lock (_gate)
         {
@@ -58,9 +66,10 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             if (example is not null) content += $" such as {FaultText.Cut(example, ExampleLengthMax)}";
             var fault = kind.Create().With("is_partial", isPartial)
                 .With(LaneErrors.Answer, $"{content} {fate} ({answer})");
-            var earlier = _kinds.Find(tally => tally.Fault.Kind == kind);
+            if (isRetried) fault = fault.With("is_retried", true) with { Level = FaultLevel.Warning };
+            var earlier = _kinds.Find(tally => tally.Fault.Kind == kind && tally.Fault.Level == fault.Level);
             if (kind == RejectionFaults.StreamLimit)
-                fault = fault.With("keeps_labels", isLookedUp || earlier?.Fault["keeps_labels"].Length > 0);
+                fault = fault.With("keeps_labels", isLookedUp || _kinds.Exists(KeepsLabels));
             if (earlier is not null) _kinds.Remove(earlier);
             _kinds.Insert(0, new Tally(fault, (earlier?.Entries ?? 0) + entries, _bucket));
         }
@@ -93,7 +102,7 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             if (_all == 0) return status;
             Advance();
             var lately = _lately.Sum();
-            var main = lately > 0 ? _kinds.MaxBy(tally => tally.Entries)?.Fault : null;
+            var main = lately > 0 ? _kinds.MaxBy(GetWeight)?.Fault : null;
             main = main?.With("is_mixed", _kinds.Count(tally => tally.Entries > 0) > 1);
             // Show the rejections instead of a rate limit, because throttling can last for hours and would hide them.
             return (status.Fault is null || status.Fault.Kind == EndpointFaults.RateLimited
@@ -103,6 +112,12 @@ internal sealed class LaneRefusals(LaneKey lane, TimeProvider time)
             };
         }
     }
+
+    private static bool KeepsLabels(Tally tally) => tally.Fault["keeps_labels"].Length > 0;
+
+    /// <summary>Rejections that need an operator outweigh any number of those that are retried.</summary>
+    private static (FaultLevel Level, long Entries) GetWeight(Tally tally) =>
+        (tally.Entries > 0 ? tally.Fault.Level : FaultLevel.Note, tally.Entries);
 
     /// <returns>The first series of a dead letter with samples; null if it is damaged.</returns>
     private static string? FindSeries(DeadLetter letter)

@@ -32,6 +32,7 @@ internal static partial class Rejections
         DropReason.TooManyTenants => RejectionFaults.TooManyTenants,
         DropReason.TenantRefused when tenant == TenantChoice.Overflow => RejectionFaults.TooManyTenants,
         DropReason.TenantRefused or DropReason.TenantTooLong => RejectionFaults.InvalidTenant,
+        DropReason.RetriesExhausted => RejectionFaults.RetriesExhausted,
         DropReason.IngestionBlocked => RejectionFaults.Blocked,
         DropReason.StreamLimitReached => RejectionFaults.StreamLimit,
         _ => Classify(response),

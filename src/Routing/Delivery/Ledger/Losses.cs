@@ -28,7 +28,14 @@ internal static class Losses
     public const string NoProofAmidRejections = "no_proof_amid_rejections";
     public const string NoProofOfTraces = "no_proof_of_traces";
 
-    public static bool IsUnverified(string reason) => reason == NoProofOfTraces || IsAuditable(reason);
+    private const string RetriedPrefix = "retried_";
+
+    /// <summary>Whether the reason is that of a note about entries that count as delivered.</summary>
+    public static bool IsNote(string reason) =>
+        reason == NoProofOfTraces || IsAuditable(reason) || reason.StartsWith(RetriedPrefix, StringComparison.Ordinal);
+
+    /// <summary>The reason of the note about entries that were sent again after a rejection.</summary>
+    public static string GetRetryReason(RetryCause cause) => RetriedPrefix + cause.Code;
 
     public static bool IsAuditable(string reason) => reason is NoProof or NoProofAmidRejections;
 
@@ -49,6 +56,9 @@ internal static class Losses
 
     public static Fault CreateFault(string component, string reason, long count)
     {
+        var cause = Array.Find(RetryCause.All, known => GetRetryReason(known) == reason);
+        if (cause is not null) return cause.AddTo(RejectionFaults.Retried.Create(component)).With("count", count);
+
         var kind = reason switch
         {
             "malformed" => LossFaults.Malformed,

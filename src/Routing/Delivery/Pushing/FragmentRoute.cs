@@ -41,6 +41,10 @@ public abstract record FragmentRoute
     internal virtual ValueTask<int[]?> FindPresentAsync(
         LaneKey lane, Fragment lines, TimeProvider time, CancellationToken cancel) => default;
 
+    /// <summary>Asks the fleet what to do with the copies of a lane for which <see cref="Forwards"/> is true.</summary>
+    internal virtual ValueTask<CopyVerdict> JudgeCopiesAsync(
+        LaneKey lane, string acceptedBy, TimeProvider time, CancellationToken cancel) => default;
+
     /// <summary>Creates the runner for a lane for which <see cref="Forwards"/> is true.</summary>
     internal abstract LaneRunner CreateForwarder(ILaneQueue lane, PushingContext context, Random random);
 }

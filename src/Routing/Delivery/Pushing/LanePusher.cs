@@ -106,15 +106,20 @@ internal sealed class LanePusher : LaneRunner
         var rejected = letters.ToLookup(letter => letter.Account, letter => letter.Facts.Entries);
         var sent = InFlight.Except(result.Expired)
             .GroupBy(fragment => fragment.Account, fragment => fragment.Facts.Entries);
-        return sent.Select(account => new UnverifiedLines(account.Key, account.Sum() - rejected[account.Key].Sum()))
-            .ToList();
+        var url = FragmentKinds.Of(_lane.Lane.Destination) == FragmentKind.LokiPush ? _lane.Endpoint.Url!.Mark : "";
+        return
+        [
+            .. sent.Select(account =>
+                new UnverifiedLines(account.Key, account.Sum() - rejected[account.Key].Sum()) { AcceptedBy = url }),
+        ];
     }
 
     private DeadLetter AddDeadLetter(RejectedEntries rejected)
     {
         var (reason, status, detail) = rejected.Why;
         var facts = rejected.Entries.Facts;
-        CountDropped(reason, facts);
+        // Alloy's alerts and dashboards know used-up retries under this reason.
+        CountDropped(reason == DropReason.RetriesExhausted ? DropReason.IngesterError : reason, facts);
         _lane.Writer.Refusals.Add(_lane.Lane, reason, status, detail, facts.Entries);
 
         var key = _lane.Lane with { Endpoint = _lane.Endpoint.Name };
@@ -122,6 +127,7 @@ internal sealed class LanePusher : LaneRunner
         var letter = new DeadLetter(key, facts, body, reason, status, detail, _lane.Time.GetUtcNow())
         {
             Account = ComposedFragment.ListOrigins(rejected.Entries)[0].Fragment.Account,
+            IsInDoubt = rejected.Why.IsInDoubt,
         };
         _lane.Queue.Refusals.Add(letter);
         return letter;

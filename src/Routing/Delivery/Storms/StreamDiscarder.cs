@@ -68,7 +68,36 @@ internal sealed class StreamDiscarder(
             (int)_amounts.Values.Sum(one => one.Entries), _amounts.Values.Sum(one => one.Bytes));
     }
 
-    private bool IsMeant(LaneKey key) =>
+    /// <summary>Measures and discards the selected streams in dead letters of the lane.</summary>
+    /// <param name="committer">Null to discard nothing.</param>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public async ValueTask ReviewLettersAsync(IEnumerable<long> ids, Committer? committer, CancellationToken cancel)
+    {
+        foreach (var id in ids)
+        {
+            _hasMore |= _hasRead && context.Time.GetElapsedTime(_startedAt) >= timeMax;
+            if (_hasMore) return;
+            var stored = await spool.FindDeadLetterAsync(id, cancel);
+            var entries = stored is null ? null : LetterLines.Decode(stored.Letter, context.Encoders);
+            if (stored is null || entries is null) continue;
+
+            var selected = Array.FindAll(
+                entries.ByStream(entries.All), places => streams.IsMatch(entries[places[0]].Stream));
+            foreach (var places in selected)
+                Add(entries[places[0]].Stream, places.Length, places.Sum(place => entries[place].LineBytes));
+            _hasRead |= selected.Length > 0;
+            if (committer is null || selected.Length == 0) continue;
+
+            int[] kept = [.. entries.All.Except(selected.SelectMany(places => places))];
+            var rest = LetterLines.Cut(stored.Letter, entries, kept);
+            var revised = new RevisedLetter(stored, LetterExit.Discarded, rest);
+            await committer.RunBetweenCommitsAsync(
+                () => spool.CommitAsync(new SpoolTransaction { Revised = [revised] }, CancellationToken.None), cancel);
+            lanes.NoteResent(new RefusedLetter(stored.Letter.Lane, entries.Count - kept.Length, stored.Letter.At));
+        }
+    }
+
+    public bool IsMeant(LaneKey key) =>
         LanePauses.IdOf(key) == lane && FragmentKinds.Of(key.Destination) == FragmentKind.LokiPush;
 
     private async ValueTask ReadAsync(LaneBacklog backlog, CancellationToken cancel)

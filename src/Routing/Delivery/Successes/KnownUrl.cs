@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Fragments;
 
@@ -23,6 +25,10 @@ internal sealed record KnownUrl(SuccessHistory History, string Key)
 
     /// <summary>Whether a real receiver at this URL should return 204. There are few exceptions.</summary>
     public bool ExpectsNoContent => IsRoot || Wire == FragmentKind.LokiPush;
+
+    /// <summary>Tells this URL from the endpoint's other URLs. Hosts learn it, so it is too short to reveal the
+    /// URL.</summary>
+    public string Mark => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Key)), 0, 3);
 
     public static KnownUrl Create(SuccessHistory history, Uri url, FragmentKind wire) =>
         new(history, Hash($"{url.Scheme}://{url.Authority}{url.PathAndQuery}"))

@@ -189,9 +189,9 @@ internal static class EndpointFaults
         Meaning = "The endpoint reports success for an invalid request, as another site, a mock or a queueing gateway "
             + "does. Delivery goes on. For a URL with a path that an upgrade has exempted, this is a note.",
         Cause = "{subject} also reports success for an invalid request, so it may not store what it is sent",
-        Remedy = "check that the data arrives; if not, correct the URL[[, which probably lacks the path {path}]] (what "
-            + "was sent until then is not sent again); if it does, run `weir lanes accept {lane}`"
-            + "[[{is_flagged:if}; after a repair of the gateway, `weir doctor` tests the URL again]]",
+        Remedy = "check that the data arrives; if not, correct the URL[[, which probably lacks the path {path}]] (Weir "
+            + "then sends the lines of the last day again, as far as it has kept them); if it does, run "
+            + "`weir lanes accept {lane}`[[{is_flagged:if}; after a repair of the gateway, `weir doctor` tests the URL again]]",
         Summary = "delivery to {count:endpoint} is unverified",
         Runbook = RefusesNode,
     };

@@ -176,9 +176,9 @@ internal static class LossFaults
 
     public static readonly FaultKind DeadLettersEvicted = new("loss.dead_letters_evicted", FaultLevel.Warning)
     {
-        Meaning = "The oldest dead letters were deleted to make room for new ones.",
-        Cause = "{count:rejected entry was|rejected entries were} deleted, because dead letters reached their size "
-            + "limit",
+        Meaning = "Undelivered dead letters were deleted, because the spool was full.",
+        Cause = "{count:rejected entry was|rejected entries were} deleted, because the spool had no more room for "
+            + "dead letters",
         Remedy = "fix the rejections that `weir deadletters` lists, then resend or discard the remaining ones",
         Runbook = Section,
     };

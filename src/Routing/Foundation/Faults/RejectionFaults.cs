@@ -1,24 +1,22 @@
 namespace Weir.Routing.Foundation.Faults;
 
-/// <summary>Entries that were permanently rejected, and are kept as dead letters.</summary>
+/// <summary>Entries that were rejected, and are kept as dead letters.</summary>
 internal static class RejectionFaults
 {
     private const string Section = "WeirEntriesRefused";
     private const string Resend = "then `weir deadletters resend --all`";
 
-    /// <summary>The remedy that enables time sharding and then resends the dead letters. Time sharding is needed
-    /// because the stream has received newer lines by then, and Loki rejects lines that are an hour older than the
-    /// newest line of their stream.</summary>
-    private const string ShardAndResend = "[[{own_time_sharding}, run `weir reload`, ]]" + Resend;
-
-    private const string ShardIfOld =
-        "; to resend lines that are over an hour old, {own_time_sharding}, and run `weir reload`";
+    /// <summary>The last step for a cause that passes. RabbitMQ fleets and OTLP exporters do not retry it.</summary>
+    private const string RetryOrResend =
+        "[[{is_retried:if}Weir retries the dead letters by itself]][[{is_retried:unless}" + Resend + "]]";
 
     private const string LokiSharding = "set time_sharding_enabled: true under shard_streams in Loki's limits_config, ";
 
-    /// <summary>The remedy for rejections that only Loki makes. Over OTLP, Loki has to do the time sharding
-    /// itself.</summary>
-    private const string ResendToLoki = "[[{own_time_sharding:unless}" + LokiSharding + "]]" + ShardAndResend;
+    /// <summary>The step before a resend of old lines. Their stream has received newer lines by then, and over OTLP,
+    /// Loki has to do the time sharding itself.</summary>
+    private const string ShardInLoki = "[[{own_time_sharding:unless}" + LokiSharding + "]]";
+
+    private const string ResendToLoki = ShardInLoki + Resend;
 
     private const string RaiseStreams =
         "these dead letters keep their labels, so raise Loki's max_global_streams_per_user if you need them";
@@ -31,7 +29,7 @@ internal static class RejectionFaults
     {
         Meaning = "Entries were rejected for a reason that has no code of its own.",
         Cause = Rejected,
-        Remedy = "`weir deadletters` shows each response; fix the cause[[" + ShardIfOld + "]]; " + Resend,
+        Remedy = "`weir deadletters` shows each response; fix the cause; " + Resend,
         Runbook = Section,
     };
 
@@ -76,10 +74,10 @@ internal static class RejectionFaults
             + "[[{own_guard:unless}remove resource attributes with many values in an otelcol.processor.transform]]; "
             + "[[{own_guard:if}{keeps_labels:unless}wait about 30 minutes, until Loki has freed the idle streams]]"
             + "[[{own_guard:if}{keeps_labels:if}" + RaiseStreams + "]][[{own_guard:unless}" + RaiseStreams + "]]; "
-            + ResendToLoki,
+            + ShardInLoki + RetryOrResend,
         PromtailRemedy = "labels create too many streams: move those with many values to a structured_metadata stage; "
-            + RaiseStreams + "; " + ResendToLoki + "[[{keeps_labels:unless}; if you cannot raise the limit, "
-            + FaultText.Convert + "add cardinality_guard { action = \"demote\" } before the resend]]",
+            + RaiseStreams + "; " + RetryOrResend + "[[{keeps_labels:unless}; if you cannot raise the limit, "
+            + FaultText.Convert + "add cardinality_guard { action = \"demote\" }]]",
         Runbook = Section,
     };
 
@@ -88,7 +86,7 @@ internal static class RejectionFaults
         Meaning = "Loki responds with status 260: its operator has blocked ingestion.",
         Cause = Rejected,
         Remedy = "ingestion is blocked for this tenant: contact the endpoint's operator; when it is lifted, "
-            + ResendToLoki,
+            + ShardInLoki + RetryOrResend,
         Runbook = Section,
     };
 
@@ -97,8 +95,9 @@ internal static class RejectionFaults
         Meaning = "The timestamps are too far in the future.",
         Cause = Rejected,
         Remedy = "the clock of the host that wrote them is ahead: check its time synchronisation (`timedatectl`); "
-            + "if they are ahead by hours, correct the sender's time zone[[, or {own_time_zone}]]; to deliver "
-            + "them with these timestamps, wait until that time, " + Resend,
+            + "if they are ahead by hours, correct the sender's time zone[[, or {own_time_zone}]]; "
+            + "[[{is_retried:if}Weir sends the dead letters again when their time has come]]"
+            + "[[{is_retried:unless}to deliver them with these timestamps, wait until that time, " + Resend + "]]",
         Runbook = Section,
     };
 
@@ -106,8 +105,8 @@ internal static class RejectionFaults
     {
         Meaning = "The entries are much older than the newest entry of their stream.",
         Cause = Rejected,
-        Remedy = ResendToLoki + "; if several hosts or replicas send this stream, add a label that tells them apart, "
-            + "such as host",
+        Remedy = "[[{own_time_sharding}, run `weir reload`, ]]" + ResendToLoki
+            + "; if several hosts or replicas send this stream, add a label that tells them apart, such as host",
         Runbook = Section,
     };
 
@@ -124,8 +123,9 @@ internal static class RejectionFaults
     {
         Meaning = "Loki rejected lines that it may have stored all the same, as after a kill during their push.",
         Cause = Rejected,
-        Remedy = "Loki may have these lines: with read access, Weir looks them up for four hours and counts the stored "
-            + "ones as delivered; if `weir deadletters` still lists some after that, " + ResendToLoki,
+        Remedy = "Loki may have these lines: with read access, Weir looks them up for four hours, counts the stored "
+            + "ones as delivered, and resends those that are certainly absent; if `weir deadletters` still lists "
+            + "some after that, " + ResendToLoki,
         Runbook = Section,
     };
 
@@ -160,12 +160,37 @@ internal static class RejectionFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind RetriesExhausted = new("rejected.retries_exhausted", FaultLevel.Error)
+    {
+        Meaning = "The endpoint failed for as many attempts as the configuration allows.",
+        Cause = "[[{rejected:entry|entries} in the last 5 minutes: ]]{answer}",
+        Remedy = "check the endpoint; once it accepts pushes, " + RetryOrResend,
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind Retrying = new("rejected.retrying", FaultLevel.Warning)
+    {
+        Meaning = "Dead letters have a cause that can pass, and Weir retries them without an operator.",
+        Cause = "{count:entry is|entries are} kept in dead letters, because {cause}; {next}",
+        Remedy = "none is needed if the cause passes; `weir deadletters` lists them with the endpoint's responses",
+        Summary = "{count:rejected entry waits|rejected entries wait} for a retry",
+        Runbook = Section,
+    };
+
+    public static readonly FaultKind Retried = new("rejected.retried", FaultLevel.Note)
+    {
+        Meaning = "Entries were rejected in the last hour, and Weir has sent them again.",
+        Cause = "{count:entry was|entries were} sent again, because {cause}",
+        Remedy = "none is needed; `weir audit` compares the delivered lines with Loki",
+        Runbook = Section,
+    };
+
     public static readonly FaultKind DeadLetters = new("rejected.dead_letters", FaultLevel.Warning)
     {
-        Meaning = "Entries that were rejected more than five minutes ago are still kept.",
+        Meaning = "Entries that were rejected more than five minutes ago wait for an operator.",
         Cause = "{count:dead letter} with entries that endpoints permanently rejected",
-        Remedy = "`weir deadletters` lists them with the reasons[[{has_lines:if}" + ShardIfOld + "]]; "
-            + "`weir deadletters resend --all` sends them again, `weir deadletters discard --all` deletes them",
+        Remedy = "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, "
+            + "`weir deadletters discard --all` deletes them",
         Runbook = Section,
     };
 }

@@ -111,7 +111,24 @@ public readonly record struct Acknowledgement(long FragmentId, string Endpoint)
     internal long Unverified { get; init; }
 }
 
-/// <summary>Entries that an endpoint has permanently rejected, stored with the reason.</summary>
+/// <summary>What has been tried with a dead letter. The spool stores the numeric values.</summary>
+public enum LetterState : byte
+{
+    /// <summary>The letter's reason decides its next step.</summary>
+    Rejected = 0,
+
+    /// <summary>The remedies of a push, such as a time shard, have not been tried on the entries.</summary>
+    Untried = 1,
+
+    /// <summary>The letter waits for an operator, whatever its reason.</summary>
+    Shelved = 2,
+
+    /// <summary>A copy of entries that a URL which accepts any request has accepted. They count as delivered, so the
+    /// copy is not listed or counted as a dead letter.</summary>
+    Copy = 3,
+}
+
+/// <summary>Entries that an endpoint has rejected, stored with the reason.</summary>
 /// <param name="Body">A Snappy block of a request with just these entries.</param>
 /// <param name="Reason">The reason as it appears in metrics: <c>ingester_error</c>, <c>rate_limited</c>…</param>
 /// <param name="Detail">What the endpoint answered, cut to 1 KiB; never a secret.</param>
@@ -128,22 +145,44 @@ public sealed record DeadLetter(
     /// <summary>The fragment in which the entries arrived through the broker; null if they did not come that
     /// way.</summary>
     public FragmentFields? CameWith { get; init; }
+
+    public LetterState State { get; init; }
+
+    /// <summary>Whether an earlier attempt may have stored the entries, so that a resend has to look them up
+    /// first.</summary>
+    public bool IsInDoubt { get; init; }
 }
 
 /// <summary>A dead letter as the spool lists it.</summary>
 public sealed record StoredDeadLetter(long Id, DeadLetter Letter);
 
-/// <summary>A dead letter some of whose entries the endpoint turned out to have stored. These count as
-/// delivered.</summary>
-/// <param name="Rest">The entries that the letter keeps; null if there are none.</param>
-internal sealed record ConfirmedLetter(StoredDeadLetter Before, Fragment? Rest);
+/// <summary>A stored dead letter without its body.</summary>
+/// <param name="BodyBytes">The length of the body; 0 if the disk has lost the entries.</param>
+/// <param name="Stream">The <see cref="StreamElement.Hash"/> of the letter's largest stream; 0 if it is
+/// unknown.</param>
+internal sealed record LetterHeader(long Id, DeadLetter Letter, int BodyBytes, int Stream);
 
-/// <summary>A dead letter that is resent with changed labels. Its lines are in the new fragments of the same
-/// transaction.</summary>
-/// <param name="Streams">The counts of its lines under their old labels.</param>
+/// <summary>What becomes of the entries that leave a dead letter.</summary>
+internal enum LetterExit : byte
+{
+    /// <summary>They are in the new fragments of the same transaction.</summary>
+    Resent,
+
+    /// <summary>A query has found them at the endpoint.</summary>
+    Found,
+
+    Discarded,
+}
+
+/// <summary>Replaces a dead letter with letters that have some, all or none of its entries.</summary>
+/// <param name="Rest">The letters that stay. The first one keeps the id.</param>
+internal sealed record RevisedLetter(StoredDeadLetter Before, LetterExit Exit, IReadOnlyList<DeadLetter> Rest);
+
+/// <summary>Lines of a dead letter that are resent with changed labels.</summary>
+/// <param name="Streams">The counts of the lines under their old labels.</param>
 /// <param name="IsAudited">Whether the new fragments carry stream counts for the new labels. If false, audits leave
 /// these lines out when they compare the counts with the endpoint.</param>
-internal sealed record RelabeledLetter(long Id, FragmentKey Key, IReadOnlyList<StreamCount> Streams, bool IsAudited);
+internal sealed record RelabeledLetter(FragmentKey Key, IReadOnlyList<StreamCount> Streams, bool IsAudited);
 
 /// <summary>One atomic, durable write to the spool. The caller may reuse its memory once the commit returns.</summary>
 public sealed record SpoolTransaction
@@ -157,9 +196,9 @@ public sealed record SpoolTransaction
     public IReadOnlyList<Acknowledgement> Acknowledged { get; init; } = [];
     public IReadOnlyList<DeadLetter> DeadLetters { get; init; } = [];
 
-    /// <summary>Dead letters with confirmed entries. A letter that was changed or removed since it was read is
-    /// skipped.</summary>
-    internal IReadOnlyList<ConfirmedLetter> Confirmed { get; init; } = [];
+    /// <summary>A letter that was changed or removed since it was read is skipped. If entries of it are resent, the
+    /// commit fails instead.</summary>
+    internal IReadOnlyList<RevisedLetter> Revised { get; init; } = [];
 
     internal IReadOnlyList<RelabeledLetter> Relabeled { get; init; } = [];
 
@@ -195,7 +234,8 @@ public readonly record struct LedgerRow(DateTimeOffset Hour, LedgerNote Note);
 /// deleted to save space.</param>
 public sealed record LedgerRows(DateTimeOffset Since, IReadOnlyList<LedgerRow> Rows);
 
-/// <param name="Bytes">The size on disk, including dead letters.</param>
+/// <param name="Bytes">The size on disk, including dead letters up to their quota. Further letters and all copies
+/// count as free space, because new fragments evict them.</param>
 /// <param name="BytesMax">The budget. When it is used up, the spool accepts no fragments and sources stop
 /// reading.</param>
 public readonly record struct SpoolUsage(
@@ -209,6 +249,9 @@ public readonly record struct SpoolUsage(
 
     /// <summary>The part of <see cref="Bytes"/> that is acknowledged and will be reclaimed.</summary>
     internal long FreedBytes { get; init; }
+
+    /// <summary>The number of letters with the state <see cref="LetterState.Copy"/>.</summary>
+    internal long Copies { get; init; }
 }
 
 /// <param name="Fragments">The number of fragments whose bytes are missing, damaged or unreadable.</param>
@@ -306,13 +349,17 @@ public interface ISpool : IAsyncDisposable
     /// <param name="since">The first hour, as <see cref="StreamCount.HourOf"/> gives it.</param>
     ValueTask<StreamCounts> CountStreamsAsync(int since, CancellationToken cancel);
 
+    /// <summary>Reads dead letters with their bodies, and leaves out copies.</summary>
     /// <param name="afterId">Only letters with a higher id are returned. Pass 0 to start at the first.</param>
     ValueTask<IReadOnlyList<StoredDeadLetter>> ListDeadLettersAsync(
         long afterId, int countMax, CancellationToken cancel);
 
-    /// <summary>Turns dead letters into fragments again, for the endpoint that rejected them.</summary>
-    /// <returns>The number of letters that were resent.</returns>
-    ValueTask<int> ResendDeadLettersAsync(IReadOnlyList<long> ids, CancellationToken cancel);
+    /// <summary>Lists dead letters in order of id, without reading their bodies.</summary>
+    internal ValueTask<IReadOnlyList<LetterHeader>> ListLetterHeadersAsync(
+        long afterId, int countMax, bool withCopies, CancellationToken cancel);
+
+    /// <summary>Reads a dead letter or a copy with its body.</summary>
+    internal ValueTask<StoredDeadLetter?> FindDeadLetterAsync(long id, CancellationToken cancel);
 
     /// <summary>Deletes dead letters permanently. Can be called from any thread.</summary>
     /// <returns>The number of letters that were deleted.</returns>

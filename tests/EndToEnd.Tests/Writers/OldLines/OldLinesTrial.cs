@@ -82,7 +82,7 @@ internal sealed partial class OldLinesTrial(TrialFleet fleet, bool isPromtail)
         return lines.ToLookup(line => line.Reason, line => line.Line);
     }
 
-    /// <summary>Makes the setting that the remedy prints, and runs its command. Loki's limits stay.</summary>
+    /// <summary>Runs the command that the remedy prints. Loki's limits stay.</summary>
     public async Task FollowRemedyAsync()
     {
         // A writer learns of a rejection only with the host's next report.
@@ -90,24 +90,12 @@ internal sealed partial class OldLinesTrial(TrialFleet fleet, bool isPromtail)
             async () => (Text: (await Pusher.AskAsync("status")).Output, Own: (await Host.AskAsync("status")).Output),
             seen => Code().Match(seen.Own) is { Success: true } code && seen.Text.Contains(code.Value));
         fleet.Say(status);
-        var setting = Setting().Match(status).Value;
-        if (setting.Length > 0 && !Pusher.Configuration.Contains(setting))
-        {
-            Pusher.Configuration = isPromtail ? $"{setting}\n{Pusher.Configuration}"
-                : Pusher.Configuration.Replace("endpoint {", $"endpoint {{\n{setting}");
-            Assert.Equal(Pusher != Host, status.Contains("(on each writer)"));
-            await Pusher.ReloadAsync();
-        }
-
         var commands = Command().Matches(status);
         var command = status.Contains("[rejected.too_old]") ? commands[^1] : commands[0];
         (await Pusher.AskAsync(command.Value.Split(' '))).Expect(0);
     }
 
     private static long Count(JsonNode total, string outcome) => (long)total[outcome]!["lines"]!;
-
-    [GeneratedRegex("time_sharding = true|# weir: time_sharding: true")]
-    private static partial Regex Setting();
 
     [GeneratedRegex(@"\[rejected\.\w+\]")]
     private static partial Regex Code();

@@ -2,6 +2,8 @@ using System.IO.Compression;
 using Weir.Node.Collect.Sources.Files.Reading;
 using Weir.Node.Deliver.Spool;
 using Weir.Node.OperatingSystem.Sqlite;
+using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Deliver.Spool;
@@ -79,6 +81,31 @@ public sealed class LayoutTests
         Assert.Equal(3, Assert.Single(await rig.LettersAsync()).Facts.Entries);
         Assert.Empty((await rig.Spool.ReadLedgerAsync(default, default)).Rows);
         Assert.Empty(await rig.ReadAllAsync());
+    }
+
+    [Theory]
+    [InlineData("ingester_error", 400, "entry too far behind", 1, "Send")]
+    [InlineData("ingester_error", 400, "entry too far behind", 25, "AwaitOperator")]
+    [InlineData("ingester_error", 400, "max entry size exceeded", 1, "Send")]
+    [InlineData("ingester_error", 400, "timestamp too old", 1, "AwaitOperator")]
+    [InlineData("ingester_error", 503, "status 503: unavailable", 1, "AwaitSuccess")]
+    [InlineData("ingester_error", 0, "connection refused", 1, "AwaitSuccess")]
+    [InlineData("ingester_error", 500, "label name is empty", 1, "AwaitOperator")]
+    [InlineData("stream_limit_reached", 429, "", 1, "Probe")]
+    [InlineData("stream_limit_reached", 429, "", 25, "AwaitOperator")]
+    public async Task An_upgrade_retries_the_dead_letters_of_the_last_day(
+        string reason, int status, string detail, int hoursAgo, string step)
+    {
+        await using var rig = new SpoolRig();
+        await ZipFile.ExtractToDirectoryAsync(LayoutTwo, rig.Directory);
+        var at = DateTimeOffset.UtcNow.AddHours(-hoursAgo).ToUnixTimeMilliseconds();
+        rig.Execute($"UPDATE dead_letters SET reason = '{reason}', status = {status}, detail = '{detail}', at = {at}");
+
+        ISpool spool = rig.Open();
+
+        var header = Assert.Single(await spool.ListLetterHeadersAsync(0, 10, withCopies: true, default));
+        Assert.Equal(step, LetterRules.Decide(header).Step.ToString());
+        Assert.Equal(step == "AwaitSuccess", header.Letter.IsInDoubt);
     }
 
     [Fact]

@@ -63,9 +63,11 @@ public sealed class LedgerTests : IAsyncDisposable
         var letter = SpoolRig.Letter(1) with { Facts = new(100, 5, 50, 1, 2), Account = fragment.Account };
         await _rig.Spool.CommitAsync(new SpoolTransaction { DeadLetters = [letter, letter] }, default);
         var before = await _rig.Spool.ListDeadLettersAsync(0, 10, default);
-        var part = new ConfirmedLetter(before[0], new Fragment(default, [], new(40, 2, 20, 1, 2), new byte[7]));
+        var kept = before[0].Letter with { Facts = new(40, 2, 20, 1, 2), Body = new byte[7] };
+        var part = new RevisedLetter(before[0], LetterExit.Found, [kept]);
+        var whole = new RevisedLetter(before[1], LetterExit.Found, []);
 
-        await _rig.Spool.CommitAsync(new SpoolTransaction { Confirmed = [part, part, new(before[1], null)] }, default);
+        await _rig.Spool.CommitAsync(new SpoolTransaction { Revised = [part, part, whole] }, default);
 
         var rest = Assert.Single(await _rig.Spool.ListDeadLettersAsync(0, 10, default));
         Assert.Equal((before[0].Id, 7, 1), (rest.Id, rest.Letter.Body.Length, _rig.Spool.Usage.DeadLetters));
@@ -86,7 +88,7 @@ public sealed class LedgerTests : IAsyncDisposable
         var kept = await ReadAsync();
         var ids = (await _rig.Spool.ListDeadLettersAsync(0, 10, default)).Select(letter => letter.Id).ToArray();
         await _rig.Spool.DiscardDeadLettersAsync([ids[0]], default);
-        await _rig.Spool.ResendDeadLettersAsync([ids[1]], default);
+        await _rig.ResendAsync(Assert.Single(await _rig.Spool.ListDeadLettersAsync(0, 10, default)));
         var resent = await ReadAsync();
         await _rig.ReopenAsync();
         await _rig.AcknowledgeAsync(await _rig.ReadAllAsync());

@@ -43,9 +43,9 @@ public sealed class LossTableTests : IAsyncLifetime
     [Provokes("loss.dead_letters_evicted")]
     public async Task An_evicted_dead_letter_is_a_loss_and_a_discarded_one_is_not()
     {
-        _rig.Options = _rig.Options with { DeadLetterBytesMax = 15_000 };
+        _rig.Options = _rig.Options with { BytesMax = SpoolOptions.BytesMin };
         ISpool spool = await _rig.ReopenAsync();
-        var letter = SpoolRig.Letter(1, length: 10_000);
+        var letter = SpoolRig.Letter(1, length: 5_000_000);
 
         await spool.CommitAsync(new SpoolTransaction { DeadLetters = [letter] }, default);
         await spool.DiscardDeadLettersAsync([(await spool.ListDeadLettersAsync(0, 1, default))[0].Id], default);
@@ -56,32 +56,14 @@ public sealed class LossTableTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(15_000, "loss.dead_letters_evicted", "loss.spool_damaged")]
-    [InlineData(30_000, "loss.spool_damaged")]
-    public async Task A_dead_letter_that_a_lost_fragment_evicts_is_a_loss_too(int bytesMax, params string[] codes)
-    {
-        _rig.Options = _rig.Options with { DeadLetterBytesMax = bytesMax };
-        ISpool spool = await _rig.ReopenAsync();
-        await spool.CommitAsync(new SpoolTransaction { DeadLetters = [SpoolRig.Letter(1, length: 10_000)] }, default);
-        await _rig.CommitAsync(SpoolRig.Fragment(2));
-        await using var damaged = _rig.Snapshot();
-        File.Delete(damaged.Segments[0]);
-
-        spool = damaged.Open();
-
-        Assert.Equal(codes, spool.ListLosses().Select(loss => loss.Code).Order(StringComparer.Ordinal));
-        Assert.Equal(codes.Length - 1, damaged.Metric("weir_spool_dead_letters_discarded_total"));
-    }
-
-    [Theory]
     [InlineData("too old", "the active series limit")]
     [InlineData("""too old: {alert="series limit"}""", """user=a: per-user series limit exceeded for {job="b"}""")]
     public async Task Dead_letters_of_a_series_limit_evict_no_others(string other, string limit)
     {
-        _rig.Options = _rig.Options with { DeadLetterBytesMax = 45_000 };
+        _rig.Options = _rig.Options with { BytesMax = SpoolOptions.BytesMin };
         ISpool spool = await _rig.ReopenAsync();
         var letters = Enumerable.Range(0, 9).Select(
-            i => SpoolRig.Letter(i, length: 10_000) with { Detail = i == 0 ? other : limit });
+            i => SpoolRig.Letter(i, length: 2_500_000) with { Detail = i == 0 ? other : limit });
 
         await spool.CommitAsync(new SpoolTransaction { DeadLetters = [.. letters] }, default);
 

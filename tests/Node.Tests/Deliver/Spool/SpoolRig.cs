@@ -96,6 +96,18 @@ internal sealed class SpoolRig : IAsyncDisposable
     public async Task<IReadOnlyList<DeadLetter>> LettersAsync() =>
         [.. (await Spool.ListDeadLettersAsync(0, 1000, default)).Select(stored => stored.Letter)];
 
+    /// <summary>Turns a letter into a fragment, with the transaction of a resend.</summary>
+    public async Task ResendAsync(StoredDeadLetter stored)
+    {
+        var (lane, letter) = (stored.Letter.Lane, stored.Letter);
+        var key = new FragmentKey(lane.Destination, lane.Tenant, lane.Partition);
+        await Spool.CommitAsync(new SpoolTransaction
+        {
+            Fragments = [new Fragment(key, [lane.Endpoint], letter.Facts, letter.Body) { Account = letter.Account }],
+            Revised = [new RevisedLetter(stored, LetterExit.Resent, [])],
+        }, default);
+    }
+
     /// <summary>What a metric shows, as in <c>weir_spool_torn_bytes_total 12</c>.</summary>
     public double Metric(string name) =>
         Metrics.Render().Split('\n').Where(line => line.StartsWith(name, StringComparison.Ordinal))
@@ -131,7 +143,9 @@ internal sealed class SpoolRig : IAsyncDisposable
         foreach (var file in System.IO.Directory.GetFiles(Directory, "*", SearchOption.AllDirectories))
         {
             if (file.EndsWith("lock") || file.EndsWith("-shm")) continue;
-            File.Copy(file, Path.Combine(copy.Directory, Path.GetRelativePath(Directory, file)));
+            var target = Path.Combine(copy.Directory, Path.GetRelativePath(Directory, file));
+            System.IO.Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            File.Copy(file, target);
         }
 
         return copy;

@@ -235,9 +235,9 @@ public sealed class SqliteSpoolTests
         }, default);
         var letters = await rig.Spool.ListDeadLettersAsync(0, 10, default);
 
-        var resent = await rig.Spool.ResendDeadLettersAsync([letters[0].Id, letters[1].Id, letters[1].Id, 99], default);
+        await rig.ResendAsync(letters[0]);
+        await rig.ResendAsync(letters[1]);
 
-        Assert.Equal(2, resent);
         Assert.Equal(SpoolRig.Letter(1).Body.ToArray(), Assert.Single(await rig.ReadAllAsync()).Body.ToArray());
         Assert.Equal(SpoolRig.Letter(2).Facts, Assert.Single(await rig.ReadAllAsync(SpoolRig.LaneOf("b"))).Facts);
         Assert.Equal(letters[2].Id, Assert.Single(await rig.Spool.ListDeadLettersAsync(0, 10, default)).Id);
@@ -245,34 +245,34 @@ public sealed class SqliteSpoolTests
     }
 
     [Fact]
-    public async Task The_oldest_dead_letters_go_when_their_budget_is_used_up_and_are_counted()
+    public async Task The_oldest_dead_letters_go_when_the_budget_is_used_up_and_are_counted()
     {
         await using var rig = new SpoolRig();
-        rig.Options = rig.Options with { DeadLetterBytesMax = 300_000 };
+        rig.Options = rig.Options with { BytesMax = SpoolOptions.BytesMin };
         rig.Open();
 
-        for (var i = 0; i < 5; i++)
-            await rig.Spool.CommitAsync(new SpoolTransaction { DeadLetters = [SpoolRig.Letter(i, 90_000)] }, default);
+        foreach (var letter in Enumerable.Range(0, 5).Select(i => SpoolRig.Letter(i, 2_500_000)))
+            await rig.Spool.CommitAsync(new SpoolTransaction { DeadLetters = [letter] }, default);
 
         var kept = await rig.Spool.ListDeadLettersAsync(0, 10, default);
         Assert.Equal([12, 13, 14], kept.Select(one => one.Letter.Facts.Entries));
-        Assert.InRange(rig.Spool.Usage.DeadLetterBytes, 270_000, 300_000);
+        Assert.InRange(rig.Spool.Usage.DeadLetterBytes, 7_500_000, SpoolOptions.BytesMin);
         Assert.Equal(2, rig.Metric("weir_spool_dead_letters_discarded_total"));
         Assert.Equal(21, rig.Metric("weir_spool_dead_letter_entries_discarded_total"));
         Assert.Equal(3, rig.Metric("weir_spool_dead_letters "));
-        Assert.Contains(rig.Log.Lines, line => line.Message.Contains("the oldest from the tenant with the most"));
+        Assert.Contains(rig.Log.Lines, line => line.Message.Contains("the oldest of the largest stream"));
     }
 
     [Fact]
     public async Task A_tenant_with_many_dead_letters_takes_no_room_from_others()
     {
         await using var rig = new SpoolRig();
-        rig.Options = rig.Options with { DeadLetterBytesMax = 300_000 };
+        rig.Options = rig.Options with { BytesMax = SpoolOptions.BytesMin };
         rig.Open();
 
         for (var i = 0; i < 8; i++)
         {
-            var letter = SpoolRig.Letter(i, 60_000);
+            var letter = SpoolRig.Letter(i, 1_800_000);
             letter = letter with { Lane = letter.Lane with { Tenant = i == 0 ? "rare" : "bad" } };
             await rig.Spool.CommitAsync(new SpoolTransaction { DeadLetters = [letter] }, default);
         }

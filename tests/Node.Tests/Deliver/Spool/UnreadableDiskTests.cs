@@ -143,14 +143,13 @@ public sealed class UnreadableDiskTests
         }
 
         var read = await rig.ReadAllAsync();
-        var resent = await rig.Spool.ResendDeadLettersAsync([1], default);
         await rig.ReopenAsync();
 
         Assert.Equal(next[0].Id, Assert.Single(read).Id);
         var letter = Assert.Single(await rig.LettersAsync());
         Assert.Equal((how, 11, 0), (letter.Reason, letter.Facts.Entries, letter.Body.Length));
         Assert.Contains($"fragment {hurt[0].Id} in 0000000001.seg", letter.Detail);
-        Assert.Equal((0, next[0].Id), (resent, Assert.Single(await rig.ReadAllAsync()).Id));
+        Assert.Equal(next[0].Id, Assert.Single(await rig.ReadAllAsync()).Id);
     }
 
     [Fact]

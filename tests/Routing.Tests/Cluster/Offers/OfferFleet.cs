@@ -16,8 +16,6 @@ internal sealed class OfferFleet : IFleetWorld
 
     public const int Slots = 2;
 
-    private static readonly TimeSpan Longest = TimeSpan.FromHours(2);
-
     private readonly List<Exception> _faults = [];
 
     public OfferFleet(int seed, int hosts, int writers)
@@ -53,6 +51,9 @@ internal sealed class OfferFleet : IFleetWorld
 
     /// <summary>Otherwise the hosts' lines are weeks old, and each stream gets its own requests.</summary>
     public bool HasFreshLines { get; set; }
+
+    /// <summary>The virtual time after which a story counts as stuck.</summary>
+    public TimeSpan Longest { get; set; } = TimeSpan.FromHours(2);
 
     public bool HasLeases { get; set; } = true;
 

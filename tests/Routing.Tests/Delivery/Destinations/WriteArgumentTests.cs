@@ -182,8 +182,8 @@ public sealed class WriteArgumentTests
     }
 
     [Theory]
-    [InlineData("", 1, 1)]
-    [InlineData("time_sharding = true", 2, 0)]
+    [InlineData("", 2, 0)]
+    [InlineData("time_sharding = false", 1, 1)]
     [InlineData("reconcile { prove = false }", 1, 0)]
     public void The_arguments_for_late_lines_decide_what_becomes_of_them(string endpoint, int stored, int deadLetters)
     {

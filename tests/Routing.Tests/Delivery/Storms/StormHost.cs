@@ -74,6 +74,16 @@ internal sealed class StormHost(string id, OfferFleet fleet)
         _written.Set();
     }
 
+    /// <summary>Writes a line of the stream <c>{app="…"}</c>, which all hosts share.</summary>
+    public void Write(string app, long timestamp, string text)
+    {
+        const string File = "apps";
+        if (_files.TryAdd(File, []) && _isReading) fleet.Run(_process, () => ReadAsync(File));
+        _files[File].Add((_labels.Of([new Label("app", app)]), timestamp, Encoding.UTF8.GetBytes(text)));
+        Lines++;
+        _written.Set();
+    }
+
     /// <summary>Starts it; as after <c>kill -9</c> if it was running.</summary>
     public void Start()
     {

@@ -21,13 +21,19 @@ internal readonly record struct Settlement(Decision Decision, int Status, string
     /// <summary>The push was in doubt at some time, whatever a lookup has found since.</summary>
     public bool WasInDoubt { get; init; }
 
+    /// <summary>No attempt of the whole push can have stored the entries.</summary>
+    public bool IsAbsent { get; init; }
+
     /// <summary>The number of attempts that failed.</summary>
     public int Failures { get; init; }
 
     /// <summary>Returns a copy for entries of which it cannot be determined whether the endpoint has them.</summary>
     public Settlement AsUnconfirmed() => Because(DropReason.Unconfirmed);
 
-    public Rejection ToRejection() => new(Decision.Reason, Status, Detail);
+    public Rejection ToRejection() => new(Decision.Reason, Status, Detail)
+    {
+        IsInDoubt = Decision.Reason == DropReason.RetriesExhausted && !IsAbsent,
+    };
 
     public PushAnswer ToAnswer() => new(PushOutcome.Answered, Status, default, Detail);
 

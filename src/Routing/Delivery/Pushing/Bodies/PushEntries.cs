@@ -151,6 +151,11 @@ internal sealed class PushEntries
 
     public int[] NotRefused(int[] part) => Array.FindAll(part, place => !_refused.ContainsKey(place));
 
+    public int[] ListRefusedPlaces() => [.. _refused.Keys.Order()];
+
+    /// <param name="place">A rejected entry.</param>
+    public Rejection GetRejection(int place) => _refused[place];
+
     /// <summary>Groups the rejected entries into one dead letter for each ledger account and rejection.</summary>
     public List<RejectedEntries> ListRefused() =>
     [

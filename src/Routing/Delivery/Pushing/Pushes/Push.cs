@@ -357,7 +357,7 @@ internal sealed class Push
         else
         {
             _attempt = null;
-            _steps.Enqueue(new PushStep.Search(part, settled));
+            _steps.Enqueue(new PushStep.Search(part, settled with { IsAbsent = part.Doubt == Doubt.None }));
         }
     }
 

@@ -85,7 +85,9 @@ internal static class PushProgress
             var range = progress.Find(place);
             var isOvertaken = newestInDoubt.TryGetValue(entry.Stream, out var newest) && entry.Timestamp <= newest;
             if (range.State == EntryState.InDoubt && !isOvertaken) newestInDoubt[entry.Stream] = entry.Timestamp;
-            if (range.State == EntryState.Rejected) entries.Refuse([place], range.Why!);
+            // The record does not say whether rejected entries were in doubt.
+            if (range.State == EntryState.Rejected)
+                entries.Refuse([place], range.Why! with { IsInDoubt = range.Why.KeepsDoubt });
             states[place] = range.IsWaiting && isOvertaken ? EntryState.InDoubt : range.State;
         }
 

@@ -254,7 +254,7 @@ internal sealed class RequestAttempts
                 break;
             case Verdict.Failed when retriesMax > 0 && _failures >= retriesMax:
                 _answer = _answer with { Detail = LaneErrors.Describe(_answer.Status, _answer.Detail) };
-                Finish(new Decision(Verdict.Refused, DropReason.IngesterError));
+                Finish(new Decision(Verdict.Refused, DropReason.RetriesExhausted));
                 break;
             case Verdict.Failed:
                 Fail(now);

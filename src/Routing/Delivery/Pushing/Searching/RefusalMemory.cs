@@ -15,8 +15,12 @@ internal class RefusalMemory(TimeProvider time)
 
     private static readonly TimeSpan Period = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long after a stream limit or a stream's rejection the same response is expected again.</summary>
+    /// <summary>How long after a stream's rejection the same response is expected again.</summary>
     private static readonly TimeSpan ExpectedFor = TimeSpan.FromMinutes(5);
+
+    /// <summary>How long the stream limit is expected again. It covers the five minutes between two retries of dead
+    /// letters, and the streams that follow a successful one.</summary>
+    private static readonly TimeSpan LimitExpectedFor = TimeSpan.FromMinutes(6);
 
     /// <summary>How long an accepted stream counts as active: half of the time after which Loki forgets an idle stream
     /// by default.</summary>
@@ -40,7 +44,7 @@ internal class RefusalMemory(TimeProvider time)
         get
         {
             if (_limit is not { } limit) return null;
-            if (time.GetElapsedTime(limit.At) < ExpectedFor) return limit.Answer;
+            if (time.GetElapsedTime(limit.At) < LimitExpectedFor) return limit.Answer;
             _limit = null;
             _activeAt.Clear();
             return null;

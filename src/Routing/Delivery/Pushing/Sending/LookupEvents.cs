@@ -35,6 +35,12 @@ internal sealed class LookupEvents(NodeEvents node)
         CountUnverified(component, hasRejections ? Losses.NoProofAmidRejections : Losses.NoProof, entries);
     }
 
+    /// <summary>Counts entries that were sent again after a rejection, for a note in this node's status.</summary>
+    internal void EntriesRetried(string component, RetryCause cause, long entries)
+    {
+        if (entries > 0) CountUnverified(component, Losses.GetRetryReason(cause), entries);
+    }
+
     /// <summary>Counts unverified entries. They are recorded without a source, so they appear in this node's status,
     /// but not in the ledger of any source.</summary>
     internal void CountUnverified(string component, string reason, long entries)

@@ -30,6 +30,24 @@ internal static class ReceiverProbe
         }
     }
 
+    /// <summary>Decides what to do with the copies of lines that a URL which accepts any request has accepted. If the
+    /// endpoint has another URL that has not answered a push yet, that URL is tested.</summary>
+    /// <param name="acceptedBy">The <see cref="KnownUrl.Mark"/> of the URL that accepted the lines.</param>
+    public static async ValueTask<CopyVerdict> JudgeCopiesAsync(
+        EndpointSettings endpoint, string tenant, string acceptedBy, CancellationToken deadline)
+    {
+        var url = endpoint.Url;
+        if (url is null) return CopyVerdict.Keep;
+        var facts = url.History.Read(url);
+        if (url.Mark == acceptedBy) return facts.Test == UrlTest.Accepted ? CopyVerdict.Free : CopyVerdict.Keep;
+        if (facts.IsUnverified || facts.Test == UrlTest.Held) return CopyVerdict.Keep;
+
+        var isReceiver = facts.Test is UrlTest.Rejected or UrlTest.Accepted
+            || facts.Record?.Usual.Status == SuccessRules.NoContent
+            || await SendAsync(endpoint, tenant, deadline) == UrlTest.Rejected;
+        return isReceiver ? CopyVerdict.Send : CopyVerdict.Keep;
+    }
+
     /// <summary>Creates the fault for a URL that accepts any request. It also registers the URL, so that the <c>weir
     /// lanes accept</c> command in the fault's remedy works.</summary>
     /// <param name="endpoint">An endpoint whose <see cref="EndpointSettings.Url"/> is not null.</param>

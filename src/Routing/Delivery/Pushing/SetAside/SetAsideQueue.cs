@@ -108,7 +108,7 @@ internal sealed class SetAsideQueue(Lane lane, SetAsideLanes aside, DiscardMarks
             _acknowledged.Add(rest with { Discarded = gone.Entries, DiscardedBytes = gone.LineBytes });
         }
 
-        _letters.AddRange(letters);
+        _letters.AddRange(LetterCopies.AddTo(letters, Key, fragments, unverified, time));
         _finished.AddRange(whole);
         _taken.RemoveRange(0, whole.Count);
     }

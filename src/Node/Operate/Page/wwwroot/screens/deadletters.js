@@ -1,4 +1,4 @@
-// What endpoints refused for good: why, an example, and a second try.
+// What endpoints have rejected: why, an example, when Weir tries it again, and a resend.
 import { ask, get, post, useAnswer } from '../api.js';
 import { ago, bytes, count, many, moment, nanoseconds } from '../format.js';
 import { Message } from '../message.js';
@@ -21,12 +21,13 @@ const causeOf = ({ detail }) => detail.split('\n')[0].replace(/\{.*\}|\{.*/, '')
 function groupsOf(letters) {
   const groups = new Map();
   for (const letter of letters) {
-    const key = [letter.endpoint, letter.tenant, letter.reason, causeOf(letter)].join('\n');
-    const group = groups.get(key) ?? { key, newest: letter, letters: [], entries: 0, bytes: 0 };
+    const key = [letter.endpoint, letter.tenant, letter.reason, causeOf(letter), !letter.next_step].join('\n');
+    const group = groups.get(key) ?? { key, newest: letter, next: letter, letters: [], entries: 0, bytes: 0 };
     group.letters.push(letter);
     group.entries += letter.entries;
     group.bytes += letter.line_bytes;
     if (letter.at > group.newest.at) group.newest = letter;
+    if (letter.next_attempt_at < group.next.next_attempt_at) group.next = letter;
     groups.set(key, group);
   }
   return [...groups.values()].sort((a, b) => b.entries - a.entries);
@@ -156,6 +157,7 @@ function Group({ group, refresh }) {
         `${endpointOf(newest)} answered ${newest.status_code || 'nothing'}`,
         tenantOf(newest) && `tenant ${tenantOf(newest)}`, newest.reason.replaceAll('_', ' '),
       ].filter(Boolean).join(' · ')}</small></p>
+      <p class="why">${group.next.next_step ?? 'These entries wait until you resend or discard them'}.</p>
       <div class="actions start">
         <button type="button" aria-expanded=${isOpen} onClick=${() => setOpen(!isOpen)}>
           ${isOpen ? 'Hide the sample' : 'Show a sample'}</button>
@@ -177,7 +179,7 @@ export function DeadLetters() {
   const groups = useStableOrder(groupsOf(data?.letters ?? []), group => group.key);
   if (!data) return html`<${Waiting} failure=${failure} />`;
   return html`
-    <${Title} note="Data that an endpoint rejected stays here until you resend or discard it.">Dead letters<//>
+    <${Title} note="Rejected data stays here until it is delivered or discarded.">Dead letters<//>
     <${Failure} failure=${failure} />
     ${data.missing && html`<${Failure} failure=${{ message: `The list is incomplete. ${data.missing}` }} />`}
     ${data.letters.length >= perRequest && html`

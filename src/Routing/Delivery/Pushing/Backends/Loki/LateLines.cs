@@ -13,7 +13,7 @@ namespace Weir.Routing.Delivery.Pushing.Backends.Loki;
 /// <see cref="PushEntries"/>.</summary>
 internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntries entries, LokiLookup lookup)
 {
-    private readonly List<int> _absent = [];
+    private readonly HashSet<int> _absent = [];
     private readonly HashSet<int> _proven = [];
     private readonly HashSet<int> _unverified = [];
     private Doubt _doubt = doubt;
@@ -21,6 +21,9 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
     /// <summary>Whether the request has only one stream, in a single element of the push message. Loki then compares
     /// all its entries with the same time limit.</summary>
     public bool IsOneElement => request.Own is not null;
+
+    /// <summary>Whether an earlier attempt may have reached Loki, whatever a lookup has found since.</summary>
+    public bool HasDoubt => _doubt != Doubt.None;
 
     public static int Hash(string stream) => StreamElement.Hash(Encoding.UTF8.GetBytes(stream));
 
@@ -34,8 +37,20 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
 
     /// <summary>Marks lines as undelivered after Loki rejected them as too far behind. Loki returns the same error for
     /// a line that it already has, so lines that an earlier attempt may have stored are unconfirmed.</summary>
-    public void RefuseRejected(int[] lines, in Settlement settled) => Refuse(lines, settled,
-        isAbsent: entry => _doubt == Doubt.None || (_doubt == Doubt.NotFound && lookup.IsVisible(entry.Timestamp)));
+    public void RefuseRejected(int[] lines, in Settlement settled) => Refuse(lines, settled, IsAbsent);
+
+    /// <summary>Puts the rejected lines in doubt that will be retried, and that an earlier attempt may have
+    /// stored.</summary>
+    public void KeepDoubt()
+    {
+        foreach (var line in HasDoubt ? entries.ListRefusedPlaces() : [])
+        {
+            var why = entries.GetRejection(line);
+            if (!why.KeepsDoubt || IsAbsent(entries[line])) continue;
+            entries.Readmit([line]);
+            entries.Refuse([line], why with { IsInDoubt = true });
+        }
+    }
 
     /// <summary>Marks the lines of a rejected stream that a query has not found as undelivered. Lines about which the
     /// query could not tell are marked as unconfirmed.</summary>
@@ -44,6 +59,11 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
         Refuse(lines.Absent, settled, isAbsent: _ => true);
         Refuse(lines.Unknown, settled, isAbsent: _ => false);
     }
+
+    /// <summary>Records that Loki has rejected a line as too far behind, and certainly lacks it.</summary>
+    public void NoteAbsent(int line) => _absent.Add(line);
+
+    public void ForgetAbsent(int[] lines) => _absent.ExceptWith(lines);
 
     public void NoteProven(IEnumerable<int> lines) => _proven.UnionWith(lines);
 
@@ -65,10 +85,13 @@ internal sealed class LateLines(ComposedRequest request, Doubt doubt, PushEntrie
         return [.. unproven.Union(stored.Where(_unverified.Contains))];
     }
 
+    private bool IsAbsent(PushEntry entry) =>
+        _doubt == Doubt.None || (_doubt == Doubt.NotFound && lookup.IsVisible(entry.Timestamp));
+
     private void Refuse(int[] lines, in Settlement settled, Func<PushEntry, bool> isAbsent)
     {
         var (absent, unconfirmed) = entries.Separate(entries.NotRefused(lines), isAbsent);
-        _absent.AddRange(absent);
+        _absent.UnionWith(absent);
         entries.Refuse(absent, settled);
         entries.Refuse(unconfirmed, settled.AsUnconfirmed());
     }

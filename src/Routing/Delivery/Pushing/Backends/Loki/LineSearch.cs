@@ -21,6 +21,9 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
 
     private int _alone;
 
+    /// <summary>The longest line that Loki accepts, if a response of this search has named it.</summary>
+    public int? LineBytesMax { get; private set; }
+
     private PoisonLineSearch Poison => field ??= new PoisonLineSearch(this, Entries, Port, loki.LastAccepted);
 
     public override ValueTask RunAsync(Settlement settled, CancellationToken cancel)
@@ -47,6 +50,7 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
     protected override async ValueTask SearchAsync(int[] part, Settlement settled, CancellationToken cancel)
     {
         late.NoteDoubt(settled);
+        LineBytesMax = RefusalText.FindLineLimit(settled.LongDetail ?? settled.Detail) ?? LineBytesMax;
         switch (settled.Verdict)
         {
             case Verdict.Stuck:
@@ -104,7 +108,9 @@ internal sealed class LineSearch(PushEntries entries, IPushPort port, LokiBacken
 
     private async ValueTask FindBehindAsync(BehindEntries behind, Settlement settled, CancellationToken cancel)
     {
-        loki.Knowledge.NoteTooFarBehind(LateLines.Hash(Entries[behind.Stream[0]].Stream), behind.OldestAccepted);
+        var stream = LateLines.Hash(Entries[behind.Stream[0]].Stream);
+        loki.Knowledge.NoteTooFarBehind(stream, behind.OldestAccepted);
+        loki.ShardHistory.NoteTooFarBehind(stream, behind.IsExact);
         late.RefuseRejected(behind.Rejected, settled);
         var open = Entries.NotRefused(behind.Stream);
         if (!behind.IsExact) late.RefuseMissing(await LookUpAsync(open, cancel), settled);

@@ -1,4 +1,5 @@
 using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Pushing.Answers;
 using Weir.Routing.Delivery.Pushing.Backends.Loki.Composing;
 using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
@@ -28,6 +29,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
     public EndpointKnowledge Knowledge { get; } = lane.Shared.GetOrAdd(() => new EndpointKnowledge(lane.Time));
 
+    public ShardHistory ShardHistory { get; } = lane.Shared.GetOrAdd(() => new ShardHistory(lane.Time));
+
     public RefusalMemory Memory { get; } = new(lane.Time);
 
     public LastAccepted LastAccepted { get; } = new(lane.Decode);
@@ -42,19 +45,20 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         if (!lane.Endpoint.TimeSharding || doubt != Doubt.None) return [.. requests];
 
         var before = UnixNanoseconds.Of(lane.Time.GetUtcNow() - LokiLimits.OutOfOrderWindow);
-        var heavy = requests.FindAll(
-            request => request.Own?.Oldest < before && request.Own.Bytes >= TimeShards.HeavyBytes);
-        var moved = heavy.ConvertAll<Fragment>(request => Shards.MoveUnsent(request.Fragments[0], before));
-        return [.. requests.Except(heavy), .. Compose(moved)];
+        foreach (var request in requests) request.MayBeSharded = request.Own?.Oldest < before;
+        var sharded = requests.FindAll(IsShardedInAdvance);
+        var moved = sharded.ConvertAll<Fragment>(request => Shards.MoveUnsent(request.Fragments[0], before));
+        return [.. SendFirstLinesAlone(requests.Except(sharded)), .. moved.Count == 0 ? [] : Compose(moved)];
     }
 
     /// <remarks>A request must be composed again if its lines have become so old during an outage that Loki may reject
-    /// them, or if Loki has since reported a per-stream rate limit.</remarks>
+    /// them, or if Loki has since reported a per-stream rate limit or rejected its stream as too far behind.</remarks>
     public bool IsStale(PushRequest request)
     {
         var composed = (ComposedRequest)request;
         if (!NeedsProof) return false;
-        return lane.Time.GetUtcNow() > composed.LateAt || Knowledge.RateLimits > composed.RateLimits;
+        return lane.Time.GetUtcNow() > composed.LateAt || Knowledge.RateLimits > composed.RateLimits
+            || IsShardedInAdvance(composed);
     }
 
     public TimeSpan Reserve(IReadOnlyList<PushPart> parts)
@@ -80,7 +84,9 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         var cutoff = answer.Status == 400 ? RefusalText.FindCutoff(answer.Detail) : null;
         if (cutoff > 0) Knowledge.AgeMax = lane.Time.GetUtcNow() - UnixNanoseconds.ToTime(cutoff.Value);
 
-        var limit = answer.Status == AnswerTable.TooManyRequests ? StreamRateLimit.Read(answer.Detail) : null;
+        if (answer.Status != AnswerTable.TooManyRequests) return answer;
+        if (AnswerText.IsStreamLimit(answer.Detail)) ShardHistory.NoteStreamLimit();
+        var limit = StreamRateLimit.Read(answer.Detail);
         if (limit is null) return answer;
 
         Knowledge.NoteRateLimit(limit.Streams, limit.Rate);
@@ -103,7 +109,9 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         if (entries is null) return null;
 
         var late = new LateLines(request, part.Doubt, entries, Lookup);
-        await new LineSearch(entries, port, this, late).SendApartAsync(part.Doubt == Doubt.Open, cancel);
+        var search = new LineSearch(entries, port, this, late);
+        await search.SendApartAsync(part.Doubt == Doubt.Open, cancel);
+        await SplitLongLinesAsync(search, entries, late, cancel);
         return Conclude(request, entries, late);
     }
 
@@ -125,7 +133,9 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
             return new Conclusion { Resent = [[entries.Cut(open[..half])], [entries.Cut(open[half..])]] };
 
         var late = new LateLines(request, part.Doubt, entries, Lookup);
-        await new LineSearch(entries, port, this, late).RunAsync(settled, cancel);
+        var search = new LineSearch(entries, port, this, late);
+        await search.RunAsync(settled, cancel);
+        await SplitLongLinesAsync(search, entries, late, cancel);
         return Conclude(request, entries, late);
     }
 
@@ -160,6 +170,37 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         return requests;
     }
 
+    private bool IsShardedInAdvance(ComposedRequest request) =>
+        request.MayBeSharded && ShardHistory.ShardsInAdvance(request.Own!);
+
+    /// <summary>Gives the first line of each heavy, old and unknown stream its own request. If other senders make Loki
+    /// shard the stream, the rejection of a larger request would not show which of its lines are stored.</summary>
+    private IEnumerable<ComposedRequest> SendFirstLinesAlone(IEnumerable<ComposedRequest> requests)
+    {
+        var begun = new HashSet<PushedStream>();
+        foreach (var request in requests)
+        {
+            var isUnknown = request.MayBeSharded && request.Own!.IsNew && request.Own.Bytes >= TimeShards.HeavyBytes;
+            var entries = isUnknown && begun.Add(request.Own!) ? lane.Decode(request.Fragments) : null;
+            if (entries is null || entries.Count < 2)
+            {
+                yield return request;
+                continue;
+            }
+
+            foreach (var piece in Compose([entries.Cut([0])]).Concat(Compose([entries.Cut(entries.All[1..])])))
+            {
+                piece.MayBeSharded = piece.Own is not null;
+                yield return piece;
+            }
+        }
+    }
+
+    private ValueTask SplitLongLinesAsync(
+        LineSearch search, PushEntries entries, LateLines late, CancellationToken cancel) =>
+        search.LineBytesMax is null
+            ? default : new LongLines(lane, port, this, entries, late, search.LineBytesMax.Value).SendAsync(cancel);
+
     private async ValueTask<Conclusion> AcceptAsync(ComposedRequest request, CancellationToken cancel)
     {
         NoteAnswered(request, isAccepted: true);
@@ -193,6 +234,7 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
     private Conclusion Conclude(ComposedRequest request, PushEntries entries, LateLines late)
     {
         NoteAnswered(request, isAccepted: false);
+        late.KeepDoubt();
         var stored = entries.NotRefused(entries.All);
         if (stored.Length > 0)
         {
@@ -206,14 +248,50 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         var unverified = NeedsProof ? entries.ListOrigins(unproven) : [];
         if (!lane.Endpoint.TimeSharding) return Conclusion.From(entries) with { Unverified = unverified };
 
-        var sharded = late.ListShardable();
-        entries.Readmit(sharded);
+        List<ComposedRequest> redirected = [.. MoveToShards(entries, late), .. RestoreLabels(entries)];
         return new Conclusion
         {
             Unverified = unverified,
-            Rejected = entries.ListRefused().ConvertAll(Shards.RemoveLabel),
-            Redirected = sharded.Length == 0 ? [] : Compose([Shards.MoveRejected(entries.Cut(sharded))]),
+            Rejected = entries.ListRefused()
+                .ConvertAll(letter => letter with { Entries = Shards.RemoveLabel(letter.Entries) }),
+            Redirected = redirected,
         };
+    }
+
+    /// <summary>Takes the lines that are too far behind out of the rejected entries.</summary>
+    /// <returns>Their requests to time shards.</returns>
+    private List<ComposedRequest> MoveToShards(PushEntries entries, LateLines late)
+    {
+        var behind = late.ListShardable();
+        if (behind.Length == 0) return [];
+        entries.Readmit(behind);
+        if (ShardHistory.IsAtStreamLimit)
+        {
+            entries.Refuse(behind, ShardHistory.NoRoom);
+            return [];
+        }
+
+        var firstRejected = behind.Count(line => !TimeShards.IsShard(entries[line].Stream));
+        lane.Writer.LookupEvents.EntriesRetried(lane.Lane.Destination, RetryCause.TooFarBehind, firstRejected);
+        return Compose([Shards.MoveRejected(entries.Cut(behind))]);
+    }
+
+    /// <summary>Takes the lines out of the rejected entries that Loki has only seen in a shard, and certainly
+    /// lacks.</summary>
+    /// <returns>Their requests with the original labels.</returns>
+    private List<ComposedRequest> RestoreLabels(PushEntries entries)
+    {
+        var untried = Array.FindAll(entries.ListRefusedPlaces(), line =>
+            TimeShards.IsMadeInAdvance(entries[line].Stream) && entries.GetRejection(line) is
+            {
+                Reason: DropReason.IngesterError or DropReason.StreamLimitReached or DropReason.IngestionBlocked,
+                IsInDoubt: false,
+            });
+        if (untried.Length == 0) return [];
+        entries.Readmit(untried);
+        var original = Shards.RemoveLabel(entries.Cut(untried));
+        foreach (var element in original.Elements!) ShardHistory.NoteShardRejected(element.Stream);
+        return Compose([original]);
     }
 
     private void NoteAnswered(ComposedRequest request, bool isAccepted)

@@ -102,6 +102,18 @@ internal static class RefusalText
     public static long? FindCutoff(string text) =>
         text.Contains(TooOld, StringComparison.Ordinal) ? TimeAfter(text, Oldest) : null;
 
+    /// <returns>The longest line that Loki accepts, if the text rejects a line for its length.</returns>
+    public static int? FindLineLimit(string text)
+    {
+        var words = Rejections.LabelValue().Replace(text, "");
+        if (!words.Contains("max entry size", StringComparison.OrdinalIgnoreCase)) return null;
+        var limit = NumberAfter(words, "entry size '");
+        return limit <= int.MaxValue ? (int)limit : null;
+    }
+
+    public static bool IsAboutMetadata(string text) =>
+        Rejections.LabelValue().Replace(text, "").Contains("structured metadata", StringComparison.Ordinal);
+
     /// <summary>Merges the error groups of each stream and kind, because Loki lists a separate group for each second or
     /// size that it rejects.</summary>
     /// <returns>The condensed response. It has a <see cref="PushAnswer.LongDetail"/> only if that is a complete list of
@@ -145,6 +157,7 @@ internal static class RefusalText
         var name = at < 0 ? null : detail[(at + ForStream.Length)..].Trim();
         var stream = isOneElement ? part : new SentStreams(entries, part).Find(name);
         if (stream.Length == 0 || TimeAfter(detail, Oldest) is not { } oldest) return null;
+        if (stream.Length == 1) return new BehindEntries(stream, stream, IsExact: true, oldest);
         // If Loki has sharded the stream, the rejected entries are unknown, because each shard has its own limit.
         if (name is null || name.Contains(AnswerText.StreamShardLabel, StringComparison.Ordinal))
             return new BehindEntries(stream, [], IsExact: false, oldest);

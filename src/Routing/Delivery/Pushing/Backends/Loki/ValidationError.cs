@@ -85,7 +85,8 @@ internal sealed partial record ValidationError(ValidationKind Kind, string Strea
     private static partial Regex NamedStream();
 
     [GeneratedRegex(
-        """(\dZ|[+-]\d\d:\d\d|length '\d+' bytes|(enable|increase) it\.?|; limit \d+|(long|name): '[^']*'|"\})\s*\z""",
+        """(\dZ|[+-]\d\d:\d\d|length '\d+' bytes|(enable|increase) it\.?|; limit \d+|(long|name): '[^']*'|"\})\s*\z"""
+        + """|\(policy: '[^']*'\)\s*\z""",
         RegexOptions.RightToLeft)]
     private static partial Regex Ending();
 

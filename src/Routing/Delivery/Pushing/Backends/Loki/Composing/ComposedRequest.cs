@@ -32,6 +32,10 @@ internal sealed class ComposedRequest(List<Fragment> fragments, IReadOnlyList<Pu
     /// rate limit would not change the request.</summary>
     public int? RateLimits { get; set; }
 
+    /// <summary>Whether the request has old lines that Loki certainly lacks, so that it is composed again once its
+    /// stream goes to time shards in advance.</summary>
+    public bool MayBeSharded { get; set; }
+
     /// <summary>When the request may be sent. Null until it is counted against the limits of its streams.</summary>
     public Departure? Departure { get; set; }
 

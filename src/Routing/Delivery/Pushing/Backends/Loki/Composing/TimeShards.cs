@@ -16,9 +16,9 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
 {
     public const int Hour = 3600;
 
-    /// <summary>A stream with old timestamps counts as heavy if it has this many bytes in one push. A few nodes that
+    /// <summary>A stream with old timestamps counts as heavy if it has this many bytes in one push. Some nodes that
     /// send as much would together make Loki shard it because of its rate.</summary>
-    public const int HeavyBytes = 256 * 1024;
+    public const int HeavyBytes = LokiLimits.PieceBytes / 2;
 
     private const int Day = 24 * Hour;
 
@@ -28,10 +28,17 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
 
     private const string Prefix = "{__time_shard__=\"";
 
+    public static bool IsShard(string stream) => stream.StartsWith(Prefix, StringComparison.Ordinal);
+
     /// <summary>Whether a stream is an hour's shard, after which there is nothing left to try.</summary>
-    public static bool IsFinal(string stream) => stream.StartsWith(Prefix, StringComparison.Ordinal)
+    public static bool IsFinal(string stream) => IsShard(stream)
         && stream[Prefix.Length..].Split('_', '"') is [var start, var end, ..]
         && !(long.TryParse(start, out var from) && long.TryParse(end, out var to) && to - from > Hour);
+
+    /// <summary>Whether a stream is a shard of <see cref="MoveUnsent"/>, whose lines Loki has not rejected under their
+    /// own labels.</summary>
+    public static bool IsMadeInAdvance(string stream) => IsShard(stream)
+        && long.TryParse(stream[Prefix.Length..].Split('_')[0], out var start) && start % Hour != 0;
 
     /// <summary>Returns a copy of rejected entries with a time shard label.</summary>
     public ComposedFragment MoveRejected(Fragment rejected)
@@ -48,9 +55,9 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
         return cutter.Write(entries, isKept: true);
     }
 
-    /// <summary>Moves the old entries of a heavy stream (see <see cref="HeavyBytes"/>) to daily time shards that only
-    /// this lane writes, before they are first sent. Waiting for a rejection would not work: if Loki shards the stream
-    /// because of its rate, it can hide the rejection, and never says which entries it has rejected.</summary>
+    /// <summary>Moves old entries to daily time shards that only this lane writes, before they are first sent. It is
+    /// for a stream that Loki has recently rejected. If Loki shards that stream because of its rate, it can hide
+    /// further rejections, and never says which entries it has rejected.</summary>
     public ComposedFragment MoveUnsent(Fragment fragment, long before)
     {
         using var cutter = new FragmentCutter(encoders);
@@ -59,13 +66,13 @@ internal sealed class TimeShards(EndpointKnowledge knowledge, SnappyEncoders enc
         return cutter.Write(entries, isKept: true);
     }
 
-    /// <summary>Removes the time shard label, so that a dead letter has the original labels.</summary>
-    public RejectedEntries RemoveLabel(RejectedEntries letter)
+    /// <summary>Returns a copy of entries with their original labels.</summary>
+    public ComposedFragment RemoveLabel(Fragment entries)
     {
         using var cutter = new FragmentCutter(encoders);
-        var runs = cutter.ReadRuns(letter.Entries);
+        var runs = cutter.ReadRuns(entries);
         foreach (var run in runs) run.Labels = (byte[])[(byte)'{', .. GetOwnLabels(run)];
-        return letter with { Entries = cutter.Write(runs, isKept: true) };
+        return cutter.Write(runs, isKept: true);
     }
 
     private static bool IsShard(EntryRun run) => run.Labels.Span.StartsWith("{__time_shard__=\""u8);

@@ -112,11 +112,13 @@ internal sealed class Reconciliation(
     private async ValueTask<Lookup?> SearchAsync(DoubtfulEntries entries, CancellationToken cancel)
     {
         var selectors = StreamSelectors.Of(entries.Streams);
+        var isBroad = selectors.Count > QueriesMax;
+        if (isBroad) selectors = StreamSelectors.CreateBroad(entries.Streams);
         var (queries, bytes) = (QueriesMax, AnswerBytesMax);
         if (selectors.Count > queries) return new Lookup(LookupOutcome.SkippedOverLimit);
         foreach (var (selector, streams) in selectors)
         {
-            var wanted = Math.Max(2 * streams.Sum(stream => stream.Entries), PageEntriesMin);
+            var wanted = isBroad ? PageEntriesMax : Math.Max(2 * streams.Sum(stream => stream.Entries), PageEntriesMin);
             var to = streams.Max(stream => stream.Until) + 1;
             for (var from = streams.Min(stream => stream.From); from < to;)
             {
@@ -152,9 +154,12 @@ internal sealed class Reconciliation(
     private static void Mark(DoubtfulEntries entries, IReadOnlyList<DoubtfulStream> streams, StoredEntries page)
     {
         var more = new Dictionary<string, string>(StringComparer.Ordinal);
+        // Index by the label with the most values, because a broad query can be about thousands of streams.
+        var key = streams[0].Labels.Keys.MaxBy(name => streams.DistinctBy(stream => stream.Labels[name]).Count())!;
+        var candidates = streams.ToLookup(stream => stream.Labels[key], StringComparer.Ordinal);
         foreach (var stored in page.Streams)
         {
-            foreach (var stream in streams)
+            foreach (var stream in candidates[stored.Labels.GetValueOrDefault(key, "")])
             {
                 if (!stream.IsNamedBy(stored.Labels, more) || (page.IsCategorized && more.Count > 0)) continue;
                 foreach (var entry in stored.Entries)

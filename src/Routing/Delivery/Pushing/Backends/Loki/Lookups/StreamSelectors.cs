@@ -24,6 +24,28 @@ internal static class StreamSelectors
         return selectors;
     }
 
+    /// <summary>Builds one selector for all streams with the same label names. A label with too many values matches any
+    /// value.</summary>
+    public static IReadOnlyList<(string Selector, IReadOnlyList<DoubtfulStream> Streams)> CreateBroad(
+        IEnumerable<DoubtfulStream> streams)
+    {
+        var selectors = new List<(string, IReadOnlyList<DoubtfulStream>)>();
+        foreach (var group in streams.GroupBy(stream => stream.Signature, StringComparer.Ordinal))
+        {
+            DoubtfulStream[] alike = [.. group];
+            var names = alike[0].Labels.Keys;
+            var lengthMax = SelectorCharactersMax / names.Count();
+            var matchers = names.Select(name =>
+            {
+                var exact = MatcherOf(name, alike);
+                return exact.Length < lengthMax ? exact : $"{name}=~\".+\"";
+            });
+            selectors.Add(($"{{{string.Join(',', matchers)}}}", alike));
+        }
+
+        return selectors;
+    }
+
     private static void Add(
         DoubtfulStream[] streams, List<(string, IReadOnlyList<DoubtfulStream>)> selectors)
     {
