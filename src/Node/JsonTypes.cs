@@ -42,6 +42,7 @@ using Weir.Node.Operate.Search;
 using Weir.Node.Operate.Series;
 using Weir.Node.Operate.Status;
 using Weir.Node.Operate.Tenants;
+using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Logging;
 using Weir.Node.Watch.Alerting;
 using Weir.Protocol.Collectors;
@@ -67,6 +68,7 @@ namespace Weir.Node;
 // Answers of the admin endpoint.
 [JsonSerializable(typeof(ActorStatus))]
 [JsonSerializable(typeof(AlertsAnswer))]
+[JsonSerializable(typeof(ApiError))]
 [JsonSerializable(typeof(List<NotificationTest>))]
 [JsonSerializable(typeof(RulesAnswer))]
 [JsonSerializable(typeof(AuditAnswer))]
@@ -74,6 +76,8 @@ namespace Weir.Node;
 [JsonSerializable(typeof(CardinalityAnswer))]
 [JsonSerializable(typeof(ClusterAnswer))]
 [JsonSerializable(typeof(ClusterOverview))]
+[JsonSerializable(typeof(List<ComponentAnswer>))]
+[JsonSerializable(typeof(NodeDetails))]
 [JsonSerializable(typeof(ConfigurationAnswer))]
 [JsonSerializable(typeof(CountsAnswer))]
 [JsonSerializable(typeof(LinesAnswer))]
@@ -209,6 +213,7 @@ internal sealed partial class JsonTypes : JsonSerializerContext
             WriteAsText<CardinalityAction>(options);
             WriteAsText<CheckVerdict>(options);
             WriteAsText<ConfigurationOutcome>(options);
+            WriteAsText<HostResult>(options);
             WriteAsText<LaneState>(options);
             WriteAsText<LedgerGrouping>(options);
             WriteAsText<LedgerKind>(options);

@@ -246,7 +246,10 @@ public sealed class MemorySpool : ISpool
                     stream.Key.Destination, stream.Key.Tenant, stream.Key.Labels.ToString(),
                     [.. stream.GroupBy(one => one.Count.Hour).Select(hour => new CountedHour(
                         hour.Key, hour.Sum(one => one.Count.Entries),
-                        hour.Aggregate(0L, (hash, one) => StreamCount.Add(hash, one.Count.Hash))))]));
+                        hour.Aggregate(0L, (hash, one) => StreamCount.Add(hash, one.Count.Hash)))
+                    {
+                        LineBytes = hour.Sum(one => one.Count.LineBytes),
+                    })]));
             return ValueTask.FromResult(new StreamCounts([.. streams], Others: 0));
         }
     }

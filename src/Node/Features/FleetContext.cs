@@ -22,8 +22,8 @@ internal sealed record FleetContext(
     /// <summary>Reads the state of the Akka cluster; gives null unless this node is a writer of a fleet.</summary>
     public Func<WriterMembership?> ReadMembership { get; init; } = () => null;
 
-    /// <summary>Returns the limits that an operator has set for a tenant, or null if there are none.</summary>
-    public Func<string, TenantLimits?> FindDecidedLimits { get; init; } = _ => null;
+    /// <summary>Returns the limits that operators have set, by tenant.</summary>
+    public Func<Dictionary<string, TenantLimits>> ListDecidedLimits { get; init; } = () => [];
 
     /// <summary>This node pushes to its endpoints itself. A standalone node does too.</summary>
     public bool IsWriter { get; init; }

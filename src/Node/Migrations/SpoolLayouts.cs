@@ -81,12 +81,19 @@ internal static class SpoolLayouts
         CREATE INDEX dead_letters_by_eviction ON dead_letters (eviction, tenant, stream, id, length);
         """;
 
+    // The size of the lines that are already counted stays unknown, which is NULL.
+    private const string StreamBytesBegin =
+        """
+        ALTER TABLE stream_hours ADD COLUMN line_bytes INTEGER;
+        ALTER TABLE stream_changes ADD COLUMN record_bytes INTEGER NOT NULL DEFAULT 24;
+        """;
+
     /// <summary>The first step upgrades layout 1 to 2, the second 2 to 3, and so on.</summary>
     public static readonly string[] Steps =
     [
         LostBecomeLetters + FilesGetSequences,
         LedgerBegins,
         StreamCountsBegin,
-        LettersAreRetried,
+        LettersAreRetried + StreamBytesBegin,
     ];
 }

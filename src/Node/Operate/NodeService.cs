@@ -1,7 +1,5 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
-using System.Text.Json;
 using Google.Protobuf;
 using Weir.Node.Operate.DeadLetters;
 using Weir.Node.Operate.Ledger;
@@ -105,11 +103,21 @@ internal sealed class NodeService(
 
     private async ValueTask<NodeAnswer> ListAsync(ListDeadLetters wanted, CancellationToken cancel)
     {
-        var letters = await spool.ListLetterHeadersAsync(
-            wanted.After, Math.Clamp(wanted.Limit, 1, DeadLetterRoutes.LettersMax), withCopies: false, cancel);
+        var limit = Math.Clamp(wanted.Limit, 1, DeadLetterRoutes.LettersMax);
+        List<LetterHeader> letters = [];
+        for (var after = wanted.After; letters.Count < limit;)
+        {
+            var page = await spool.ListLetterHeadersAsync(after, limit, withCopies: false, cancel);
+            letters.AddRange(page.Where(IsWanted).Take(limit - letters.Count));
+            if (page.Count < limit) break;
+            after = page[^1].Id;
+        }
+
+        bool IsWanted(LetterHeader stored) => wanted.Tenants is null
+            || wanted.Tenants.Find(stored.Letter.Lane.Destination, stored.Letter.Lane.Tenant) is not null;
+
         return Answer(
-            letters.Select(letter => DeadLetterAnswer.Of(self.Id, letter, delivery.DeadLetters.FindRetry(letter)))
-                .ToList());
+            letters.ConvertAll(letter => DeadLetterAnswer.Of(self.Id, letter, delivery.DeadLetters.FindRetry(letter))));
     }
 
     private async ValueTask<NodeAnswer> ReadLedgerAsync(ReadLedger wanted, CancellationToken cancel)
@@ -120,11 +128,26 @@ internal sealed class NodeService(
         // Check the broker before reading the ledger: a fragment that has left the broker is already recorded.
         var empty = wanted.LooksAtBroker && shards is not null ? await shards.CountEmptyAsync(cancel) : null;
         var own = await spool.ReadLedgerAsync(since, cancel);
+        var scope = LedgerScope.Read(wanted);
+        if (by == LedgerGrouping.Service)
+        {
+            var services = new ServiceLedger(self, spool, delivery, scope);
+            var rows = await services.ReadAsync(since, scope.Select(own.Rows), cancel);
+            return Answer(new LedgerPart(since, rows, [], [], empty, countsSince)
+            {
+                Gaps = services.Gaps, AppliesScope = true,
+            });
+        }
+
         var others = handovers?.Read(since) ?? new HandoverRows(since, [], []);
         var branches = new ForkBranches(ComponentEdges.List(running()));
         return Answer(new LedgerPart(
-            own.Since > others.Since ? own.Since : others.Since, LedgerView.Of(own.Rows, by, self.Id, branches.Find),
-            LedgerView.Of(others.Rows, by), others.Doubtful, empty, countsSince, writers()));
+            own.Since > others.Since ? own.Since : others.Since,
+            LedgerView.Of(scope.Select(own.Rows), by, self.Id, branches.Find),
+            LedgerView.Of(scope.Select(others.Rows), by), others.Doubtful, empty, countsSince, writers())
+        {
+            AppliesScope = true,
+        });
     }
 
     private async ValueTask<NodeAnswer> CountStreamsAsync(CountStreams wanted, CancellationToken cancel)
@@ -203,28 +226,10 @@ internal sealed class NodeService(
 
     private NodeAnswer Details()
     {
-        var buffer = new ArrayBufferWriter<byte>(16 * 1024);
-        var options = new JsonWriterOptions { Encoder = JsonText.Encoder, Indented = true };
-        using (var json = new Utf8JsonWriter(buffer, options))
-        {
-            json.WriteStartObject();
-            json.WriteString("id", self.Id);
-            json.WriteString("name", self.Name);
-            json.WriteString("version", self.Version);
-            json.WriteString("started_at", self.StartedAt);
-            json.WriteStartArray("roles");
-            foreach (var role in self.Roles) json.WriteStringValue(role);
-            json.WriteEndArray();
-            json.WritePropertyName("spool");
-            JsonText.Write(json, delivery.SpoolUsage);
-            json.WriteStartArray("components");
-            var components = running();
-            foreach (var component in components) ComponentRoutes.Write(json, component, components);
-            json.WriteEndArray();
-            ComponentEdges.Write(json, components);
-            json.WriteEndObject();
-        }
-
-        return new NodeAnswer("", buffer.WrittenMemory);
+        var components = running();
+        return Answer(new NodeDetails(
+            self.Id, self.Name, self.Version, self.StartedAt, [.. self.Roles], delivery.SpoolUsage,
+            [.. components.Select(component => ComponentAnswer.Create(component, components))],
+            [.. ComponentEdges.List(components).Select(edge => new EdgeAnswer(edge.From, edge.To, edge.Signal))]));
     }
 }

@@ -38,6 +38,10 @@ public sealed class ReaderTests(ITestOutputHelper output)
         foreach (var command in (string[])["logs", "logs quokka --context 5", "patterns --json", "errors"])
             Assert.DoesNotMatch(OtherTenants, (await AskAsync(one, command)).Expect(0, "quokka"));
         (await AskAsync(all, "errors")).Expect(0, "walrus");
+        foreach (var command in (string[])["ledger --by tenant", "ledger --by tenant --json", "tenants"])
+            Assert.DoesNotMatch(OtherTenants, (await AskAsync(one, command)).Expect(0, "t1"));
+        (await AskAsync(one, "deadletters")).Expect(0);
+        (await AskAsync(one, "ledger --tenant t0")).Expect(1, "limited to the logs of t1");
         (await AskAsync(one, "errors --tenant t0")).Expect(2, "limited to the logs of t1");
         (await AskAsync(one, "patterns --tenant t0")).Expect(2, "limited to the logs of t1");
         (await AskAsync(two, "logs")).Expect(2, "choose one with --tenant");

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Weir.Node.Tests.Tidiness;
 using Weir.Routing.Configuration.Binding;
@@ -138,6 +139,24 @@ public sealed partial class ReferenceTests
 
     [Fact]
     public void The_command_line_is_described_as_it_is() => AssertWritten("command-line.md", CommandPage.Write());
+
+    [Fact]
+    public void The_OpenAPI_description_matches_the_routes_and_their_types() =>
+        AssertWritten("openapi.json", new OpenApiDocument().Render());
+
+    [Fact]
+    public void Operations_have_unique_ids_and_only_released_fields_are_not_snake_case()
+    {
+        var schemas = JsonNode.Parse(new OpenApiDocument().Render())!["components"]!["schemas"]!.AsObject();
+        var others = schemas.SelectMany(schema => schema.Value!["properties"]!.AsObject(), (_, field) => field.Key)
+            .Where(name => name.Any(char.IsUpper)).Distinct().Order(StringComparer.Ordinal);
+
+        Assert.Distinct(OpenApiDocument.ListRoutes().Select(route => route.Operation!.Id));
+        Assert.Equal(
+            "deadLetters deliveredBytes deliveredLines handedOver isSettling lossReasons moreNodes oldestSeconds "
+            + "readBytes readLines remedySteps",
+            string.Join(' ', others));
+    }
 
     private static void AssertValid(string page, string example)
     {

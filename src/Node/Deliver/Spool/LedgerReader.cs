@@ -104,21 +104,22 @@ internal sealed class LedgerReader(string path) : IDisposable
             var sinceMs = since * TimeSpan.MillisecondsPerHour;
             var late = LateHourTable.Read(database, sinceMs);
             var lateHours = late.Keys.Select(key => key.Hour).Where(hour => hour < since).ToHashSet();
-            var counts = new Dictionary<StreamHour, (long Entries, long Hash)>();
+            var counts = new Dictionary<StreamHour, StreamSum>();
             using (var row = database.Query(
                 $"""
-                SELECT stream, hour, entries, hash FROM stream_hours
+                SELECT stream, hour, entries, hash, line_bytes FROM stream_hours
                 WHERE hour >= {since} OR hour IN ({string.Join(',', lateHours)})
                 """))
             {
-                while (row.Step()) counts[new StreamHour(row.Int(0), row.Int(1))] = (row.Long(2), row.Long(3));
+                while (row.Step())
+                {
+                    var at = new StreamHour(row.Int(0), row.Int(1));
+                    counts[at] = new StreamSum(row.Long(2), row.Long(3), row.Long(4), LacksBytes: row.IsNull(4));
+                }
             }
 
             foreach (var (at, count) in StreamChange.ReadAll(database, out _))
-            {
-                var (entries, hash) = counts.GetValueOrDefault(at);
-                counts[at] = (entries + count.Entries, StreamCount.Add(hash, count.Hash));
-            }
+                counts[at] = counts.GetValueOrDefault(at) + count;
 
             var hours = counts.Where(count => count.Value.Entries > 0)
                 .Where(count => count.Key.Hour >= since || lateHours.Contains(count.Key.Hour))
@@ -130,7 +131,7 @@ internal sealed class LedgerReader(string path) : IDisposable
                 var destination = name.Text(1);
                 var tenant = name.Text(2);
                 CountedHour[] own = [.. hours[name.Int(0)].OrderBy(count => count.Key.Hour)
-                    .Select(count => new CountedHour(count.Key.Hour, count.Value.Entries, count.Value.Hash)
+                    .Select(count => count.Value.ToCount(count.Key.Hour) with
                     {
                         Late = LateHourTable.Find(late, count.Key, destination, tenant),
                         Edge = edges.Edges.TryGetValue(count.Key, out var edge) ? edge : null,
@@ -139,8 +140,11 @@ internal sealed class LedgerReader(string path) : IDisposable
                 if (own.Length > 0) streams.Add(new CountedStream(destination, tenant, name.Text(3), own));
             }
 
-            var others = hours[StreamTable.Others].Sum(count => count.Value.Entries);
-            return new StreamCounts(streams, others) { EdgesSince = edges.Since };
+            CountedHour[] others = [.. hours[StreamTable.Others].Select(count => count.Value.ToCount(count.Key.Hour))];
+            return new StreamCounts(streams, others.Sum(hour => hour.Entries))
+            {
+                EdgesSince = edges.Since, OtherHours = others,
+            };
         }
     }
 

@@ -60,8 +60,9 @@ internal static class SpoolSchema
             UNIQUE (destination, tenant, labels));
         CREATE TABLE stream_hours (
             hour INTEGER NOT NULL, stream INTEGER NOT NULL, entries INTEGER NOT NULL, hash INTEGER NOT NULL,
-            PRIMARY KEY (hour, stream)) WITHOUT ROWID;
-        CREATE TABLE stream_changes (id INTEGER PRIMARY KEY, counts BLOB NOT NULL);
+            line_bytes INTEGER, PRIMARY KEY (hour, stream)) WITHOUT ROWID;
+        CREATE TABLE stream_changes (
+            id INTEGER PRIMARY KEY, counts BLOB NOT NULL, record_bytes INTEGER NOT NULL DEFAULT 24);
         """;
 
     // Each query finds rows that no valid index has. The first two never return a row, but fail if a table is missing.

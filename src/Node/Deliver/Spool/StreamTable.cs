@@ -8,7 +8,8 @@ using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Deliver.Spool;
 
-/// <summary>Counts entries by stream and hour, for audits. It is written in the index's transactions.</summary>
+/// <summary>Counts entries by stream and hour, for audits and for the ledger by service. It is written in the index's
+/// transactions.</summary>
 /// <remarks>A transaction writes its counts as one row, however many streams it has. After <see cref="ChangesMax"/>
 /// transactions, these rows are merged into the hourly rows.</remarks>
 /// <seealso href="docs/decisions/0043-accounts-beyond-a-node.md"/>
@@ -39,8 +40,8 @@ internal sealed class StreamTable
     /// <summary>Label checksums of all streams that have a row, and of some deleted ones. A stream whose checksum is
     /// missing here needs no query.</summary>
     private readonly HashSet<uint> _stored = [];
-    private readonly Dictionary<StreamHour, (long Entries, long Hash)> _pending = []; // committed, not merged yet
-    private readonly Dictionary<StreamHour, (long Entries, long Hash)> _current = []; // not committed yet
+    private readonly Dictionary<StreamHour, StreamSum> _pending = []; // committed, not merged yet
+    private readonly Dictionary<StreamHour, StreamSum> _current = []; // not committed yet
     private long _rows = Unknown; // the number of rows in the streams table
     private int _changes;
     private bool _isAddedUp;
@@ -51,10 +52,12 @@ internal sealed class StreamTable
         Late = new LateHourTable(database);
         _findStream = database.Prepare("SELECT id FROM streams WHERE destination = ?1 AND tenant = ?2 AND labels = ?3");
         _insertStream = database.Prepare("INSERT INTO streams VALUES (NULL, ?1, ?2, ?3)");
-        _insertChange = database.Prepare("INSERT INTO stream_changes VALUES (NULL, ?1)");
+        _insertChange = database.Prepare(
+            $"INSERT INTO stream_changes VALUES (NULL, ?1, {StreamChange.RecordBytes})");
         _add = database.Prepare(
             $"""
-            INSERT INTO stream_hours VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO UPDATE SET
+            INSERT INTO stream_hours VALUES (?1, ?2, ?3, ?4, CASE WHEN ?6 THEN NULL ELSE ?5 END)
+            ON CONFLICT DO UPDATE SET line_bytes = line_bytes + excluded.line_bytes,
                 entries = entries + excluded.entries, hash = (hash + excluded.hash) & {long.MaxValue >> 1}
             """);
         foreach (var (at, count) in StreamChange.ReadAll(database, out _changes)) Sum(_pending, at, count);
@@ -71,7 +74,7 @@ internal sealed class StreamTable
         foreach (var count in fragment.Streams)
         {
             var at = new StreamHour(StreamOf(fragment.Key, count.Labels), count.Hour);
-            Sum(_current, at, (count.Entries, count.Hash));
+            Sum(_current, at, new StreamSum(count.Entries, count.Hash, count.LineBytes));
             Edges.Add(at, count.Edge);
             Late.AddRead(at, fragment.Facts.TimestampMin);
         }
@@ -84,13 +87,17 @@ internal sealed class StreamTable
     {
         if (counts.Count > 0) Edges.Clear();
         foreach (var count in counts)
-            Sum(_current, new StreamHour(StreamOf(key, count.Labels), count.Hour), (-count.Entries, -count.Hash));
+        {
+            var at = new StreamHour(StreamOf(key, count.Labels), count.Hour);
+            Sum(_current, at, new StreamSum(-count.Entries, -count.Hash, -count.LineBytes));
+        }
     }
 
     /// <summary>Counts entries that an audit reports as not compared.</summary>
     public void AddOthers(IReadOnlyList<StreamCount> counts)
     {
-        foreach (var count in counts) Sum(_current, new StreamHour(Others, count.Hour), (count.Entries, 0));
+        foreach (var count in counts)
+            Sum(_current, new StreamHour(Others, count.Hour), new StreamSum(count.Entries, 0, count.LineBytes));
     }
 
     /// <summary>Writes the counts of the current transaction, before it is committed.</summary>
@@ -100,8 +107,12 @@ internal sealed class StreamTable
         if (_current.Count == 0) return;
         _insertChange.Bind(1, StreamChange.Write(_current)).Run();
         if (_changes + 1 < ChangesMax) return;
-        foreach (var ((stream, hour), (entries, hash)) in _pending.Concat(_current))
-            _add.Bind(1, hour).Bind(2, stream).Bind(3, entries).Bind(4, hash).Run();
+        foreach (var ((stream, hour), sum) in _pending.Concat(_current))
+        {
+            _add.Bind(1, hour).Bind(2, stream).Bind(3, sum.Entries).Bind(4, sum.Hash).Bind(5, sum.LineBytes)
+                .Bind(6, sum.LacksBytes ? 1 : 0).Run();
+        }
+
         _database.Execute("DELETE FROM stream_changes");
         Prune(now);
         _isAddedUp = true;
@@ -133,12 +144,8 @@ internal sealed class StreamTable
         _rows = Unknown;
     }
 
-    private static void Sum(
-        Dictionary<StreamHour, (long Entries, long Hash)> sums, StreamHour at, (long Entries, long Hash) count)
-    {
-        ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(sums, at, out _);
-        sum = (sum.Entries + count.Entries, StreamCount.Add(sum.Hash, count.Hash));
-    }
+    private static void Sum(Dictionary<StreamHour, StreamSum> sums, StreamHour at, StreamSum count) =>
+        CollectionsMarshal.GetValueRefOrAddDefault(sums, at, out _) += count;
 
     private int StreamOf(FragmentKey fragment, LabelSet labels)
     {
@@ -217,8 +224,11 @@ internal sealed class StreamTable
     private void MoveToOthers(string condition, long hour) => _database.Execute(
         $"""
         INSERT INTO stream_hours
-            SELECT min(hour, {hour}), {Others}, sum(max(entries, 0)), 0 FROM stream_hours WHERE {condition} GROUP BY 1
-            ON CONFLICT DO UPDATE SET entries = entries + excluded.entries;
+            SELECT min(hour, {hour}), {Others}, sum(max(entries, 0)), 0,
+                CASE WHEN count(line_bytes) = count(*) THEN sum(max(line_bytes, 0)) END
+            FROM stream_hours WHERE {condition} GROUP BY 1
+            ON CONFLICT DO UPDATE SET
+                entries = entries + excluded.entries, line_bytes = line_bytes + excluded.line_bytes;
         DELETE FROM stream_hours WHERE {condition}
         """);
 }
@@ -226,22 +236,37 @@ internal sealed class StreamTable
 /// <param name="Stream">The stream's id in the streams table.</param>
 internal readonly record struct StreamHour(int Stream, int Hour);
 
+/// <summary>The counts of one stream and hour.</summary>
+/// <param name="LacksBytes">Some of the entries were counted without their size.</param>
+internal readonly record struct StreamSum(long Entries, long Hash, long LineBytes, bool LacksBytes = false)
+{
+    public static StreamSum operator +(StreamSum a, StreamSum b) => new(
+        a.Entries + b.Entries, StreamCount.Add(a.Hash, b.Hash), a.LineBytes + b.LineBytes,
+        a.LacksBytes || b.LacksBytes);
+
+    public CountedHour ToCount(int hour) => new(hour, Entries, Hash) { LineBytes = LacksBytes ? null : LineBytes };
+}
+
 /// <summary>The binary format in which the stream counts of one transaction are stored.</summary>
+/// <remarks>Each row states the size of its records. Records of 24 bytes end before the size of the lines.</remarks>
 /// <seealso href="docs/formats/spool.md"/>
 internal static class StreamChange
 {
-    private const int RecordBytes = 24;
+    public const int RecordBytes = 32;
 
-    public static byte[] Write(Dictionary<StreamHour, (long Entries, long Hash)> counts)
+    private const int LineBytesOffset = 24;
+
+    public static byte[] Write(Dictionary<StreamHour, StreamSum> counts)
     {
         var bytes = new byte[counts.Count * RecordBytes];
         var record = bytes.AsSpan();
-        foreach (var ((stream, hour), (entries, hash)) in counts)
+        foreach (var ((stream, hour), sum) in counts)
         {
             BinaryPrimitives.WriteInt32LittleEndian(record, stream);
             BinaryPrimitives.WriteInt32LittleEndian(record[4..], hour);
-            BinaryPrimitives.WriteInt64LittleEndian(record[8..], entries);
-            BinaryPrimitives.WriteInt64LittleEndian(record[16..], hash);
+            BinaryPrimitives.WriteInt64LittleEndian(record[8..], sum.Entries);
+            BinaryPrimitives.WriteInt64LittleEndian(record[16..], sum.Hash);
+            BinaryPrimitives.WriteInt64LittleEndian(record[LineBytesOffset..], sum.LineBytes);
             record = record[RecordBytes..];
         }
 
@@ -249,22 +274,24 @@ internal static class StreamChange
     }
 
     /// <param name="changes">The number of stored transactions.</param>
-    public static IReadOnlyList<(StreamHour At, (long Entries, long Hash) Count)> ReadAll(
-        SqliteDatabase database, out int changes)
+    public static IReadOnlyList<(StreamHour At, StreamSum Count)> ReadAll(SqliteDatabase database, out int changes)
     {
         changes = 0;
-        var counts = new List<(StreamHour, (long, long))>();
-        using var row = database.Query("SELECT counts FROM stream_changes");
+        var counts = new List<(StreamHour, StreamSum)>();
+        using var row = database.Query("SELECT counts, record_bytes FROM stream_changes");
         for (; row.Step(); changes++)
         {
-            for (var record = row.Blob(0).AsSpan(); record.Length >= RecordBytes; record = record[RecordBytes..])
+            var size = Math.Max(row.Int(1), LineBytesOffset);
+            var lacksBytes = size < RecordBytes;
+            for (var record = row.Blob(0).AsSpan(); record.Length >= size; record = record[size..])
             {
-                counts.Add((
-                    new StreamHour(
-                        BinaryPrimitives.ReadInt32LittleEndian(record),
-                        BinaryPrimitives.ReadInt32LittleEndian(record[4..])),
-                    (BinaryPrimitives.ReadInt64LittleEndian(record[8..]),
-                        BinaryPrimitives.ReadInt64LittleEndian(record[16..]))));
+                var at = new StreamHour(
+                    BinaryPrimitives.ReadInt32LittleEndian(record),
+                    BinaryPrimitives.ReadInt32LittleEndian(record[4..]));
+                counts.Add((at, new StreamSum(
+                    BinaryPrimitives.ReadInt64LittleEndian(record[8..]),
+                    BinaryPrimitives.ReadInt64LittleEndian(record[16..]),
+                    lacksBytes ? 0 : BinaryPrimitives.ReadInt64LittleEndian(record[LineBytesOffset..]), lacksBytes)));
             }
         }
 

@@ -51,8 +51,8 @@ internal sealed record ClusterLinks(
     /// <summary>Reads the state of the Akka cluster. Returns null unless this node is a writer of a fleet.</summary>
     public Func<WriterMembership?> ReadMembership { get; init; } = () => null;
 
-    /// <summary>Returns the limits that an operator has set for a tenant, or null if there are none.</summary>
-    public Func<string, TenantLimits?> FindDecidedLimits { get; init; } = _ => null;
+    /// <summary>Returns the limits that operators have set, by tenant.</summary>
+    public Func<Dictionary<string, TenantLimits>> ListDecidedLimits { get; init; } = () => [];
 
     /// <summary>Returns whether no live writer has endpoints for a destination. Null on a standalone node.</summary>
     public Func<string, bool>? IsUndefined { get; init; }

@@ -84,7 +84,7 @@ internal sealed class ClusterPart
             Directories = ties.Directories,
             FindCurrentRevision = ties.FindCurrentRevision,
             ReadMembership = ties.ReadMembership,
-            FindDecidedLimits = ties.FindDecidedLimits,
+            ListDecidedLimits = ties.ListDecidedLimits,
             IsWriter = ties.Roles.Contains(NodeSelf.Writer),
         };
         Routes = [.. features.SelectMany(feature => feature.CreateFleetRoutes(fleet)), .. ties.Routes];

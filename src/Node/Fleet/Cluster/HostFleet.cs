@@ -114,7 +114,8 @@ internal sealed class HostFleet : IFleet, IHostLinkEvents, IAdminRoutes
         routes.Map("/api/v1/history", refuse);
         routes.MapPost(CheckReport.FleetRoute, refuse);
         routes.Map("/api/v1/tenants/{name}/limit", refuse);
-        routes.MapPost(CheckReport.HostRoute, CheckOwnPathsAsync);
+        routes.MapPost(CheckReport.HostRoute, CheckOwnPathsAsync).Describe(static () => new(
+            "checkOwnPaths", "Test this host's paths to the writers", typeof(CheckReport)));
     }
 
     public void TakeDirectory(FleetDirectory directory, string writer, bool isNewLink)

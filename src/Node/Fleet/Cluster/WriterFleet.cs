@@ -3,6 +3,7 @@ using Akka.Streams;
 using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Node.Fleet.Cluster.Hosts;
 using Weir.Node.Fleet.Cluster.Writers;
+using Weir.Node.Operate.Tenants;
 using Weir.Node.OperatingSystem.Logging;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
@@ -131,12 +132,16 @@ internal sealed class WriterFleet : IFleet
             Id = _member.Id, Name = _name, IsLinked = true, Writers = intake, Supervisors = [context.Supervisor],
             Routes =
             [
-                new DecisionRoutes(_decisions, _known, _hosts, _sync.PublishAsync),
+                new DecisionRoutes(_decisions, _known, _hosts, _sync.PublishAsync)
+                {
+                    IsKnownTenantAsync = (tenant, cancel) =>
+                        _node!.Routes.OfType<TenantRoutes>().Single().IsKnownAsync(tenant, cancel),
+                },
                 new TokenRoutes(_tokens, _sync), _history, _revisions.CreateRoutes(directories), _check,
             ],
             PathTests = new PathTests(TestPathsAsync, _time, _attached.Loops.Stopping),
             Troubles = FindTroubles, ReadMembership = _cluster.ReadMembership,
-            Directories = directories, FindDecidedLimits = _gates.FindDecided,
+            Directories = directories, ListDecidedLimits = _gates.ListDecided,
             FindCurrentRevision = _revisions.FindCurrent,
             HasSingleton = AlertSingleton.Register(_cluster, _sync.Ready),
             ClusterFolder = _member.Folder, Copies = _cluster.Introductions.Copies,

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Weir.Node.Operate.Requests;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Logging;
@@ -8,8 +9,9 @@ using Weir.Protocol.Time;
 using Weir.Routing.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Cluster.Writers;
-using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Retries;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Foundation.Text;
 
@@ -23,6 +25,9 @@ internal sealed record DeadLetterAnswer(
     long Id, string Node, string Destination, string Endpoint, string Tenant, string Reason, int StatusCode,
     string Detail, DateTimeOffset At, int Entries, int LineBytes, DateTimeOffset Oldest, DateTimeOffset Newest)
 {
+    /// <summary>The name of the node that stores the dead letter.</summary>
+    public string? NodeName { get; init; }
+
     /// <summary>Says when the letter is tried again. Null if it waits for an operator.</summary>
     public string? NextStep { get; init; }
 
@@ -48,13 +53,14 @@ internal sealed record DeadLetterAnswer(
 
 /// <summary>The dead letters that a request resends or discards.</summary>
 /// <param name="Node">The node that stores the dead letters. Null means the node that receives the request.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ChosenLetters(IReadOnlyList<long> Ids, string? Node = null);
 
 /// <summary><c>/api/v1/deadletters</c>: lists, shows, resends and discards the dead letters of all nodes.</summary>
 /// <param name="letters">The dead letters in RabbitMQ. Null if there is no broker.</param>
 /// <param name="directories">Null unless this node is a writer of a fleet.</param>
-internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters? letters, Directories? directories)
-    : IAdminRoutes
+internal sealed class DeadLetterRoutes(
+    Participation cluster, NodeDelivery delivery, IBrokerDeadLetters? letters, Directories? directories) : IAdminRoutes
 {
     /// <summary>The node name that the API uses for dead letters stored in RabbitMQ.</summary>
     public const string Broker = "@broker";
@@ -65,10 +71,19 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/v1/deadletters", ListAsync);
-        routes.MapGet("/api/v1/deadletters/{id:long}", ShowAsync);
-        routes.MapPost("/api/v1/deadletters/resend", ResendAsync);
-        routes.MapPost("/api/v1/deadletters/discard", DiscardAsync);
+        routes.MapGet("/api/v1/deadletters", ListAsync).Describe(static () => new(
+            "listDeadLetters", "List the dead letters of all nodes, by id", typeof(List<DeadLetterAnswer>),
+            ApiParameter.Integer("after", "The last id of the previous page.", 0),
+            ApiParameter.Integer("limit", "The size of a page. Letters that share an id stay together.", 1, LettersMax),
+            ApiParameter.Node, ApiParameter.Tenant));
+        routes.MapGet("/api/v1/deadletters/{id:long}", ShowAsync).Describe(static () => new(
+            "getDeadLetter", "Get a dead letter with a page of its entries", typeof(DeadLetterContent),
+            ApiParameter.Text("node", "The node that stores it. Default: the responding node."),
+            ApiParameter.Integer("from", "The number of entries to skip.", 0, int.MaxValue), ApiParameter.Tenant));
+        routes.MapPost("/api/v1/deadletters/resend", ResendAsync).Describe(static () => new(
+            "resendDeadLetters", "Send dead letters again", typeof(ResendAnswer)) { Body = typeof(ChosenLetters) });
+        routes.MapPost("/api/v1/deadletters/discard", DiscardAsync).Describe(static () => new(
+            "discardDeadLetters", "Delete dead letters", typeof(DiscardAnswer)) { Body = typeof(ChosenLetters) });
     }
 
     private async Task ListAsync(HttpContext context)
@@ -76,11 +91,11 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
         _ = long.TryParse(context.Request.Query["after"], CultureInfo.InvariantCulture, out var after);
         if (!int.TryParse(context.Request.Query["limit"], CultureInfo.InvariantCulture, out var limit))
             limit = LettersMax;
-        limit = Math.Clamp(limit, 1, LettersMax);
+        var tenants = TenantSelections.Read(context, delivery);
         var wanted = context.Request.Query["node"].ToString();
         var ofBroker = wanted is "" or Broker ? letters : null;
         List<string> nodes = [];
-        var roster = Roster.Read(cluster.Members);
+        var roster = Roster.Read(cluster.Members, tenants?.Tenants, IsConfined(context));
         if (wanted.Length == 0) nodes.AddRange(roster.Running.Select(member => member.Id));
         else if (NodeAnswers.TryFind(cluster, wanted, out var id, out var problem)) nodes.Add(id);
         else if (ofBroker is null)
@@ -91,19 +106,20 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
 
         var answers = await Task.WhenAll(nodes.Select(node => cluster.Requests.AskAsync(node, new Request
         {
-            ListDeadLetters = new ListDeadLetters { After = after, Limit = limit },
+            ListDeadLetters = new ListDeadLetters { After = after, Limit = limit, Tenants = tenants },
         }, context.RequestAborted).AsTask()));
         var missing = answers.Where(answer => answer.IsError).Select(answer => answer.Error).ToList();
         if (wanted.Length == 0) missing.AddRange(roster.DescribeBacklogGaps());
         var found = answers.Where(answer => !answer.IsError).SelectMany(answer =>
-            NodeAnswers.Read<List<DeadLetterAnswer>>(answer)).Select(NameEndpoint).ToList();
+            NodeAnswers.Read<List<DeadLetterAnswer>>(answer)).ToList();
         try
         {
             if (ofBroker is not null)
             {
-                var page = await ofBroker.ListAsync(after, limit, context.RequestAborted);
-                found.AddRange(page.Letters.Select(letter => DeadLetterAnswer.Of(Broker, letter)));
-                if (page.HasUnread)
+                var stored = await ofBroker.ListAsync(after, limit, context.RequestAborted);
+                found.AddRange(stored.Letters.Select(letter => DeadLetterAnswer.Of(Broker, letter)));
+                var hidesOthers = tenants is not null && stored.Letters.Count >= limit;
+                if (stored.HasUnread || hidesOthers)
                 {
                     missing.Add(
                         $"{Broker}: too many dead letters to read at once: repeat the request to see others");
@@ -116,7 +132,8 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
         }
 
         NodeAnswers.NameMissing(context, missing);
-        await AdminServer.JsonAsync(context, Page(found, limit));
+        var page = Page(found.FindAll(letter => IsWanted(letter, tenants)), limit);
+        await AdminServer.JsonAsync(context, page.ConvertAll(letter => AddNames(letter, roster.Names, context)));
     }
 
     /// <summary>Sorts the dead letters of all nodes by id and cuts them to a page. The next page starts after the last
@@ -134,28 +151,35 @@ internal sealed class DeadLetterRoutes(Participation cluster, IBrokerDeadLetters
         var id = long.Parse((string)context.Request.RouteValues["id"]!, CultureInfo.InvariantCulture);
         var node = context.Request.Query["node"].ToString();
         _ = int.TryParse(context.Request.Query["from"], CultureInfo.InvariantCulture, out var from);
+        var tenants = TenantSelections.Read(context, delivery);
         if (node != Broker || letters is null)
         {
-            await NodeAnswers.AskAsync(context, cluster, node.Length > 0 ? node : cluster.Self.Id,
-                new Request { ShowDeadLetter = new ShowDeadLetter { Id = id, From = from } }, NameEndpoint);
+            await NodeAnswers.AskAsync(
+                context, cluster, node.Length > 0 ? node : cluster.Self.Id,
+                new Request { ShowDeadLetter = new ShowDeadLetter { Id = id, From = from } },
+                answer => Present(NodeAnswers.Read<DeadLetterContent>(answer)));
             return;
         }
 
         await AskBrokerAsync(context, async () => await letters.FindAsync(id, context.RequestAborted) is { } found
-            ? DeadLetterContent.Of(Broker, found, from) : null);
+            ? Present(DeadLetterContent.Of(Broker, found, from)) : null);
+
+        DeadLetterContent? Present(DeadLetterContent content) => IsWanted(content.Letter, tenants)
+            ? content with { Letter = AddNames(content.Letter, cluster.Members.Names, context) } : null;
     }
 
-    /// <summary>Replaces the opaque name by which a host knows the endpoint with its real name.</summary>
-    private DeadLetterAnswer NameEndpoint(DeadLetterAnswer letter)
-    {
-        var name = directories?.Reveal(letter.Endpoint)?.Name;
-        return name is null ? letter : letter with { Endpoint = DisplayUrl.ShowEndpoint(name) };
-    }
+    private static bool IsConfined(HttpContext context) => context.Features.Get<TenantScope>() is not null;
 
-    private DeadLetterContent NameEndpoint(NodeAnswer answer)
+    private static bool IsWanted(DeadLetterAnswer letter, TenantSelection? tenants) =>
+        tenants is null || tenants.Find(letter.Destination, letter.Tenant) is not null;
+
+    /// <summary>Adds the node's name, and replaces the opaque name by which a host knows the endpoint with its real
+    /// name. A reader with tenants sees no endpoints.</summary>
+    private DeadLetterAnswer AddNames(DeadLetterAnswer letter, NodeNames names, HttpContext context)
     {
-        var content = NodeAnswers.Read<DeadLetterContent>(answer);
-        return content with { Letter = NameEndpoint(content.Letter) };
+        var revealed = directories?.Reveal(letter.Endpoint)?.Name;
+        var endpoint = revealed is null ? letter.Endpoint : DisplayUrl.ShowEndpoint(revealed);
+        return letter with { NodeName = names.Of(letter.Node), Endpoint = IsConfined(context) ? "" : endpoint };
     }
 
     /// <param name="ask">Queries the broker. Returns null if the dead letter does not exist.</param>

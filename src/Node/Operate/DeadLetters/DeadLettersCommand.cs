@@ -61,7 +61,6 @@ internal static class DeadLettersCommand
             return 0;
         }
 
-        var names = await client.GetNamesAsync(cancel);
         var table = new TextTable(
             new Column("id") { IsWhole = true }, new Column("node") { IsWhole = true },
             new Column("at") { IsWhole = true, LeftOut = 1 }, "entries", new Column("endpoint") { LeftOut = 3 },
@@ -70,7 +69,7 @@ internal static class DeadLettersCommand
         foreach (var letter in shown)
         {
             table.Add(
-                Readable.Count(letter.Id), names.Of(letter.Node),
+                Readable.Count(letter.Id), letter.NodeName ?? letter.Node,
                 letter.At.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture),
                 ContentOf(letter), letter.Endpoint, letter.Tenant, Readable.Count(letter.StatusCode),
                 $"{letter.Reason}: {letter.Detail}");
@@ -231,9 +230,8 @@ internal static class DeadLettersCommand
     {
         var several = letters.GroupBy(letter => letter.Id).FirstOrDefault(group => group.Count() > 1);
         if (several is null) return;
-        var names = await client.GetNamesAsync(cancel);
         throw new AdminRefusalException($"several nodes have a dead letter {several.Key}: specify "
-            + string.Join(" or ", several.Select(letter => $"--node {names.Of(letter.Node)}")));
+            + string.Join(" or ", several.Select(letter => $"--node {letter.NodeName ?? letter.Node}")));
     }
 
     private static async Task<List<DeadLetterAnswer>> AllAsync(

@@ -10,5 +10,5 @@ internal sealed class DeadLettersFeature : Feature
     public override IEnumerable<Command> CreateCommands() => [DeadLettersCommand.Create()];
 
     public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
-        [new DeadLetterRoutes(fleet.Cluster, fleet.Letters, fleet.Directories)];
+        [new DeadLetterRoutes(fleet.Cluster, fleet.Delivery, fleet.Letters, fleet.Directories)];
 }

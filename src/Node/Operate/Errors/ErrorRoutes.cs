@@ -22,14 +22,19 @@ internal sealed class ErrorRoutes(
 
     private readonly DeployMentions _mentions = new(time);
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync).Describe(static () => new(
+        "listErrors", "List the kinds of errors of all nodes", typeof(ErrorsAnswer),
+        [
+            .. GroupingRequest.DescribeParameters(), ApiParameter.Integer("limit", "The most kinds.", 1, LimitMax),
+            ApiParameter.Text("id", "Only this kind, with its details."),
+        ]));
 
     private Task AnswerAsync(HttpContext context) => GroupingRequest.AnswerAsync(
         context, time, (asked, cancel) => ListAsync(asked, context.Features.Get<TenantScope>(), cancel));
 
     private async Task<ErrorsAnswer> ListAsync(SearchParameters asked, TenantScope? scope, CancellationToken cancel)
     {
-        var limit = asked.ReadNumber("limit", LimitDefault, LimitMax);
+        var limit = asked.ReadNumber("limit", LimitDefault);
         var request = await GroupingRequest.ReadAsync(asked, Day, cluster, time, cancel);
         var order = request.Order;
         var id = asked["id"];

@@ -27,6 +27,9 @@ internal sealed record AuditAnswer(
     /// <summary>The entries of <see cref="Problems"/> that each name one absent node.</summary>
     public IReadOnlyList<string> Absences { get => field ?? []; init; }
 
+    /// <summary>The result for each host, the worst first.</summary>
+    public IReadOnlyList<AuditedHost> Hosts { get => field ?? []; init; }
+
     /// <param name="results">One result for each endpoint and tenant.</param>
     /// <param name="problems">All problems of the audit, including those in the results.</param>
     public static AuditAnswer Create(

@@ -26,6 +26,7 @@ internal static class AuditCommand
         var options = new AdminClient.Options();
         var selector = new FilterArgument("Which streams", """labels as app=shop, or a selector as {app="shop"}""");
         var since = SinceOption.Create();
+        var until = SinceOption.CreateUntil();
         var lines = new Option<bool>("--lines")
         {
             Description = "Compare the timestamps of the lines, even where the counts match. This finds a lost line "
@@ -39,7 +40,7 @@ internal static class AuditCommand
         var command = new Command(
             "audit", "Check that Loki has every line exactly once. Exit code 1: it does not; 2: it cannot tell.")
         {
-            selector, since, lines, timeout, json,
+            selector, since, until, lines, timeout, json,
         };
         options.AddTo(command);
         command.SetAction(async (parsed, cancel) =>
@@ -48,12 +49,15 @@ internal static class AuditCommand
             var asked = await options.AskAsync(parsed, async (client, token) =>
             {
                 var answer = await ReadAsync(client,
-                    $"/api/v1/audit?selector={Uri.EscapeDataString(selector.TextOf(parsed))}"
+                    $"{AuditRoutes.Path}?selector={Uri.EscapeDataString(selector.TextOf(parsed))}"
                     + $"&since={Uri.EscapeDataString(parsed.GetValue(since)!)}"
+                    + (parsed.GetValue(until) is { } end ? $"&until={Uri.EscapeDataString(end)}" : "")
                     + $"&timeout={Uri.EscapeDataString(parsed.GetValue(timeout)!)}&progress=true"
                     + (parsed.GetValue(lines) ? "&lines=true" : ""), token);
                 if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
                 else Print(answer, client.Screen);
+                if (!parsed.GetValue(json) && parsed.GetValue(until) is not null)
+                    SinceOption.PrintPeriod(answer.Since, answer.Until, client.Screen);
                 SuggestedCommand[] suggested = [CommandCatalogue.Ledger, CommandCatalogue.Audit];
                 var problems = client.Screen.Abridge(answer.Problems, answer.Absences)
                     .Select(text => client.Screen.Caller.AddToMessage(text, suggested));
@@ -113,6 +117,7 @@ internal static class AuditCommand
             table.Print(screen);
         }
 
+        PrintHosts(answer.Hosts, screen);
         if (answer.DepartedLines > 0)
         {
             screen.WriteLine($"Not audited: {Readable.Count(answer.DepartedLines)} lines that departed hosts "
@@ -132,6 +137,34 @@ internal static class AuditCommand
         }
 
         if (answer.Lines > 0) PrintTotals(answer, screen);
+    }
+
+    /// <summary>Prints a row for each host, unless the totals describe the only one. A terminal gets only the first few
+    /// of many hosts without a finding.</summary>
+    private static void PrintHosts(IReadOnlyList<AuditedHost> hosts, Screen screen)
+    {
+        if (hosts is [] or [{ Lines: > 0 }]) return;
+        var table = new TextTable(
+            new Column("host") { IsWhole = true }, "status", "lines", "lacking", "doubled",
+            new Column("result") { IsWhole = true });
+        var complete = hosts.Count(host => host.Result == HostResult.Complete);
+        var omitted = complete - screen.CountShown(complete);
+        foreach (var host in hosts.SkipLast(omitted))
+        {
+            var tone = host.Result switch
+            {
+                HostResult.Complete or HostResult.NoLines => Tone.Plain,
+                HostResult.Partial => Tone.Warning,
+                _ => Tone.Bad,
+            };
+            table.Add(
+                host.Name, host.Status, host.Lines is { } lines ? Readable.Count(lines) : Readable.Unknown,
+                Some(host.Lacking), Some(host.Doubled),
+                new Cell(JsonNamingPolicy.SnakeCaseLower.ConvertName(host.Result.ToString()), tone));
+        }
+
+        table.Print(screen);
+        if (omitted > 0) screen.WriteLine($"and {omitted} more hosts that are complete: {Screen.ListAllHint}");
     }
 
     private static void PrintTotals(AuditAnswer answer, Screen screen)

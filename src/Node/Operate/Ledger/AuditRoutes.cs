@@ -28,6 +28,8 @@ internal sealed record AuditProgress(int Done, int Planned);
 /// <summary><c>/api/v1/audit</c>: checks that the endpoints have all lines that were sent to them.</summary>
 internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, TimeProvider time) : IAdminRoutes
 {
+    public const string Path = "/api/v1/audit";
+
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(2);
@@ -41,15 +43,24 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
     /// <summary>The writers of the fleet, including former ones; null unless this node is one of them.</summary>
     public KnownWriters? Writers { get; init; }
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/audit", AnswerAsync);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync).Describe(static () => new(
+        "audit", "Compare the lines that were sent with the contents of each Loki", typeof(AuditAnswer),
+        [
+            ApiParameter.Text("selector", "The streams to compare, by their labels. Default: all."),
+            .. SinceParameter.DescribePeriod(),
+            ApiParameter.Flag("lines", "Compare the timestamps of all lines, even where the counts match."),
+            ApiParameter.Text("timeout", "Return a partial result after this duration, of up to 24h."),
+            ProgressEvents.DescribeParameter(),
+        ]));
 
     private async Task AnswerAsync(HttpContext context)
     {
-        var (selector, sinceText) = (
-            context.Request.Query["selector"].ToString(), context.Request.Query["since"].ToString());
+        var selector = context.Request.Query["selector"].ToString();
         var now = time.GetUtcNow();
+        HourPeriod period;
         try
         {
+            period = HourPeriod.Read(context.Request.Query, now);
             if (string.IsNullOrWhiteSpace(selector)) selector = "{}"; // match all
             if (LogFilter.Parse(selector).ReadsText)
                 throw new LogQlException(selector, 0, "an audit compares whole streams: use labels, such as app=shop");
@@ -59,10 +70,9 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, $"selector: {malformed.Message}");
             return;
         }
-
-        if (!SinceParameter.TryRead(sinceText, now, out var since))
+        catch (InvalidDataException mistake)
         {
-            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, SinceParameter.ProblemOf(sinceText));
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, mistake.Message);
             return;
         }
 
@@ -80,7 +90,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         using var queries = new AuditQueries(deadline.Token);
         var readsAll = context.Request.Query["lines"] == "true";
         var own = new IPEndPoint(context.Connection.LocalIpAddress ?? IPAddress.Loopback, context.Connection.LocalPort);
-        await ReportAsync(context, new Run(selector, since, now, readsAll, queries) { OwnAddress = own });
+        await ReportAsync(context, new Run(selector, period, now, readsAll, queries) { OwnAddress = own });
     }
 
     private async Task ReportAsync(HttpContext context, Run run)
@@ -113,47 +123,39 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
 
     private async Task<AuditAnswer> AuditAsync(Run run, CancellationToken cancel)
     {
-        var (selector, since, now, readsAll, queries) = run;
+        var (selector, period, now, readsAll, queries) = run;
         var to = StreamCount.HourOf(UnixNanoseconds.Of(now + AheadMax));
         var recent = StreamCount.HourOf(UnixNanoseconds.Of(now)) - 1;
         using var nodes = new AuditCounts(cluster, selector, cancel);
-        var problems = ListAbsent(since);
+        var problems = ListAbsent(period, idle: []);
 
         // Each node returns its hourly line counts from the start of the period on. It also returns the count of an
         // earlier hour if it sent lines with timestamps in that hour during the period.
-        var counts = await nodes.CountAsync((int)(since - DateTimeOffset.UnixEpoch).TotalHours);
+        var counts = await nodes.CountAsync(period.FirstHour);
         var scope = new AuditScope(counts, readsAll, queries)
         {
             RecountAsync = () => nodes.RecountAsync(recent),
             PauseAsync = () => Task.Delay(LookAgainAfter, time, cancel),
         };
+        var hours = counts.Hours.Where(key => !period.EndsBy(key.Hour)).ToList();
         var doubts = new AuditDoubts(counts.Nodes);
         var periods = delivery.History.GetPeriods();
         var routed = new RoutedStreams(delivery.Destinations);
-        var departed = await CountDepartedAsync(since, cancel);
+        var departed = await CountDepartedAsync(period, cancel);
         var ledger = await new ClusterLedger(cluster)
             .ReadAsync(AuditShortfall.GetEarliestRead(now), LedgerGrouping.Hour, cancel);
         // Group by the resolved tenant, because lines without a tenant are stored with those of the endpoint's default
         // tenant.
         var results = await Task.WhenAll(
-            from lane in counts.Hours.GroupBy(key => (key.Destination, key.Tenant))
+            from lane in hours.GroupBy(key => (key.Destination, key.Tenant))
             from endpoint in EndpointsOf(lane.Key.Destination, lane.Key.Tenant, problems)
             from key in lane
             where routed.Reaches(key.Destination, key.Labels, endpoint.Name)
             group key by (key.Destination, Endpoint: endpoint, endpoint.ResolveTenant(key.Tenant)) into stored
             select AuditTenantAsync([.. stored], stored.Key.Endpoint));
 
-        // List the absent nodes again, because a node can stop while the audit runs.
-        problems.AddRange([.. nodes.Errors, .. ListAbsent(since), .. ListOutdated(), .. ListUncounted(counts, to)]);
-        problems.AddRange(results.SelectMany(lane => lane.Problems));
-        var streams = counts.Hours.DistinctBy(key => key with { Hour = 0 }).Count();
-        if (streams == 0 && problems.Count == 0)
-            problems.Add($"no running node has sent lines that match {selector} since {since:u}; OTLP is not audited");
-        var answer = AuditAnswer.Create(since, now, [.. results.Select(lane => lane.Result)], problems) with
-        {
-            Streams = streams, DepartedLines = departed,
-            Absences = [.. DescribeAbsences().Intersect(problems)],
-        };
+        problems.AddRange([.. nodes.Errors, .. ListOutdated(), .. ListUncounted(counts, period, to)]);
+        var answer = Conclude(run, counts, results, problems) with { DepartedLines = departed };
         await UpdateStatusAsync(run, answer, ledger, nodes, cancel);
         return answer;
 
@@ -175,6 +177,43 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
             var (result, unknown) = doubts.Separate(compared, coverage);
             return NameEndpoint(keys[0], endpoint, result, unknown);
         }
+    }
+
+    private AuditAnswer Conclude(Run run, FleetCounts counts, LaneResult[] lanes, List<string> problems)
+    {
+        var period = run.Period;
+        var inventory = cluster.Members.Inventory;
+        var results = lanes.Select(lane => lane.Result).ToList();
+        var hours = counts.Hours.Where(key => !period.EndsBy(key.Hour)).ToList();
+        var hosts = new AuditHosts(counts, results, period)
+        {
+            Unqueried = hours.Select(key => key.Destination).Distinct()
+                .Where(destination => ListEndpoints(destination).Any(endpoint => endpoint.Lookup is null)).ToHashSet(),
+        };
+        var idle = AuditGaps.ListIdleHosts(inventory?.ListNodes() ?? [], period, hosts.HasLines);
+        // List the absent nodes again, because a node can stop while the audit runs.
+        problems.AddRange([.. ListAbsent(period, idle), .. lanes.SelectMany(lane => lane.Problems)]);
+        var streams = hours.DistinctBy(key => key with { Hour = 0 }).Count();
+        if (streams == 0 && problems.Count == 0)
+        {
+            var end = period.Until is { } until ? $" until {until:u}" : "";
+            problems.Add($"no running node has sent lines that match {run.Selector} since {period.Since:u}{end}; "
+                + "OTLP is not audited");
+        }
+
+        var roster = Roster.Read(cluster.Members);
+        var later = AuditGaps.ListJoinedLater(inventory, period.Until);
+        var expected = roster.Nodes.Where(node => node.Absence?.Status != HostStatus.Retired)
+            .Where(node => !later.Contains(node.Id) || hosts.HasLines(node.Id));
+        return AuditAnswer.Create(period.Since, run.Now, results, problems) with
+        {
+            Until = period.Until ?? run.Now,
+            Streams = streams,
+            Absences = [.. DescribeAbsences(period).Intersect(problems)],
+            Hosts = hosts.List(
+                expected, roster.Names, idle.Select(host => host.Id).ToHashSet(),
+                AuditGaps.ListStoppedHosts(inventory, period).ToHashSet()),
+        };
     }
 
     private LaneResult NameEndpoint(
@@ -205,43 +244,48 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
         var lacksLines = answer.Findings.Any(finding => AuditShortfall.IsShortfall(finding, run.Now));
         var letters = lacksLines ? await nodes.CountDeadLettersAsync(AuditShortfall.GetEarliestRead(run.Now)) : [];
         var now = time.GetUtcNow();
-        var isComplete = run.Selector == "{}" && answer.IsComplete();
-        var shortfalls = AuditShortfall.Find(answer.Findings, ledger.ByDestination, letters, run.Since, now);
-        delivery.Shortfalls.Record([.. shortfalls], isComplete ? run.Since : null, now);
+        var isComplete = run.Selector == "{}" && run.Period.Until is null && answer.IsComplete();
+        var shortfalls = AuditShortfall.Find(answer.Findings, ledger.ByDestination, letters, run.Period.Since, now);
+        delivery.Shortfalls.Record([.. shortfalls], isComplete ? run.Period.Since : null, now);
         if (isComplete && answer.Findings.All(finding => finding.Lacking == 0))
             await AuditConfirmation.SendAsync(cluster, answer, now, cancel);
     }
 
-    private async Task<long> CountDepartedAsync(DateTimeOffset since, CancellationToken cancel)
+    private async Task<long> CountDepartedAsync(HourPeriod period, CancellationToken cancel)
     {
-        if (cluster.Members.Inventory is not { } inventory || !inventory.ReadLedgers(since).Any()) return 0;
-        var ledger = await new ClusterLedger(cluster) { Inventory = inventory }
-            .ReadAsync(since, LedgerGrouping.Source, cancel);
+        if (cluster.Members.Inventory is not { } inventory || !inventory.ReadLedgers(period.Since).Any()) return 0;
+        var ledger = await new ClusterLedger(cluster) { Inventory = inventory, Scope = new LedgerScope(period.Until) }
+            .ReadAsync(period.Since, LedgerGrouping.Source, cancel);
         return ledger.Rows.Where(row => row is { Key: DepartedLines.Key, Kind: LedgerKind.Lines })
             .Sum(row => row.Delivered.Lines);
     }
 
-    private List<string> ListAbsent(DateTimeOffset since) =>
-        [.. DescribeAbsences(), .. AuditGaps.Describe(cluster.Members, Writers?.All ?? [], since)];
+    private List<string> ListAbsent(HourPeriod period, List<InventoryHost> idle) =>
+        [.. DescribeAbsences(period), .. AuditGaps.Describe(cluster.Members, Writers?.All ?? [], period, idle)];
 
     private IEnumerable<string> ListOutdated() => cluster.Members.All
         .Where(member => member.IsLive && member.NeedsUpgrade)
         .Select(member => $"node {member.State.Name} needs an upgrade, so its counts may be incomplete");
 
-    private IEnumerable<string> DescribeAbsences() =>
-        cluster.Members.AreLinked ? NodeAnswers.DescribeAbsent(cluster) : [];
+    private IEnumerable<string> DescribeAbsences(HourPeriod period)
+    {
+        if (!cluster.Members.AreLinked) return [];
+        var later = AuditGaps.ListJoinedLater(cluster.Members.Inventory, period.Until);
+        return NodeAnswers.DescribeAbsent(cluster, isWanted: node => !later.Contains(node));
+    }
 
     /// <param name="to">The last hour that is compared.</param>
-    private static IEnumerable<string> ListUncounted(FleetCounts counts, int to)
+    private static IEnumerable<string> ListUncounted(FleetCounts counts, HourPeriod period, int to)
     {
-        var others = counts.Nodes.Sum(node => node.Others);
+        var others = counts.Nodes.Sum(node => AuditHosts.CountOthers(node, period));
         if (others > 0)
         {
             yield return $"{others} lines are not compared, because a node had more streams than it can track, or "
                 + "has resent them with other labels to one of several endpoints";
         }
 
-        var leftOut = counts.Hours.Where(key => key.Hour < 0 || key.Hour > to).Sum(key => counts.Find(key)!.All.Lines);
+        var leftOut = counts.Hours.Where(key => key.Hour < 0 || (key.Hour > to && period.Until is null))
+            .Sum(key => counts.Find(key)!.All.Lines);
         if (leftOut > 0)
             yield return $"{leftOut} lines are not compared, because they are dated in the future or before 1970";
     }
@@ -287,7 +331,7 @@ internal sealed class AuditRoutes(Participation cluster, NodeDelivery delivery, 
 
     /// <summary>One request for an audit.</summary>
     private sealed record Run(
-        string Selector, DateTimeOffset Since, DateTimeOffset Now, bool ReadsAll, AuditQueries Queries)
+        string Selector, HourPeriod Period, DateTimeOffset Now, bool ReadsAll, AuditQueries Queries)
     {
         /// <summary>The local address that received the request. The embedded store has the same port.</summary>
         public required IPEndPoint OwnAddress { get; init; }

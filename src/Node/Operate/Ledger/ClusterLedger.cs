@@ -22,7 +22,15 @@ namespace Weir.Node.Operate.Ledger;
 internal sealed record LedgerPart(
     DateTimeOffset Since, IReadOnlyList<LedgerBalance> Agent, IReadOnlyList<LedgerBalance> Writer,
     IReadOnlyList<DoubtfulRow> Doubtful, IReadOnlyDictionary<string, int>? EmptyShards,
-    DateTimeOffset Began, IReadOnlyDictionary<string, string>? Writers = null);
+    DateTimeOffset Began, IReadOnlyDictionary<string, string>? Writers = null)
+{
+    /// <summary>Confirms that the node has applied the request's <see cref="LedgerScope"/>. A node that ignores it
+    /// would answer another question.</summary>
+    public bool AppliesScope { get; init; }
+
+    /// <inheritdoc cref="ServiceLedger.Gaps"/>
+    public IReadOnlyList<string> Gaps { get => field ?? []; init; }
+}
 
 /// <summary>A node that has answered with its ledger.</summary>
 internal sealed record CountedNode(string Id, string Name, DateTimeOffset SpoolCreatedAt);
@@ -48,6 +56,11 @@ internal sealed class ClusterLedger(Participation cluster)
     /// <summary>Supplies the totals of departed hosts. If null, only running nodes are counted.</summary>
     public IHostInventory? Inventory { get; init; }
 
+    public LedgerScope Scope { get; init; } = LedgerScope.All;
+
+    /// <summary>The id of the only node whose lines are wanted; null for all nodes.</summary>
+    public string? Node { get; init; }
+
     /// <param name="since">The beginning of an hour.</param>
     public async Task<WholeLedger> ReadAsync(DateTimeOffset since, LedgerGrouping by, CancellationToken cancel)
     {
@@ -67,12 +80,14 @@ internal sealed class ClusterLedger(Participation cluster)
         var silent = second.Ledgers.Writers.Select(row => row.Node ?? "").Except(second.Ledgers.Nodes);
         // Users compare the totals by tenant with the endpoint's own counts, so that report must also name each
         // departed node for which the writers have no totals.
-        var isByTenant = by == LedgerGrouping.Tenant;
-        var expected = isByTenant ? Inventory?.ListDeparted(first.Since) : null;
-        var departed = DepartedLines.Sum(
-            Inventory?.ReadLedgers(first.Since, isByTenant) ?? [], second.Nodes, first.Since, by, expected);
+        var isByTenant = by == LedgerGrouping.Tenant || Scope.Tenants is not null;
+        var expected = isByTenant || by == LedgerGrouping.Service
+            ? Inventory?.ListDeparted(first.Since).Where(node => IsWanted(node.Id)) : null;
+        var reports = Inventory?.ReadLedgers(first.Since, isByTenant).Where(report => IsWanted(report.Host.Id));
+        var departed = DepartedLines.Sum(reports ?? [], second.Nodes, first.Since, by, expected, Scope);
         List<string> absences =
-            cluster.Members.AreLinked ? [.. NodeAnswers.DescribeAbsent(cluster, departed.Names)] : [];
+            cluster.Members.AreLinked ? [.. NodeAnswers.DescribeAbsent(cluster, departed.Names, IsWanted)] : [];
+        rows = [.. rows.Where(row => IsWanted(row.Node))];
         return new WholeLedger(
             first.Since, LedgerView.Group(rows.Select(row => row with { Destination = null }).Concat(departed.Rows)),
             [
@@ -87,6 +102,14 @@ internal sealed class ClusterLedger(Participation cluster)
             first.Began, departed.Names, [.. rows, .. departed.Rows]) { Absences = absences };
     }
 
+    private bool IsWanted(string? node) => Node is null || node == Node;
+
+    /// <summary>Turns the answer of a node that has ignored the scope into an error.</summary>
+    private NodeAnswer Check(string node, NodeAnswer answer) =>
+        Scope == LedgerScope.All || answer.IsError || NodeAnswers.Read<LedgerPart>(answer).AppliesScope ? answer
+            : new NodeAnswer(
+                $"node {cluster.Members.Names.Of(node)} cannot select a period or a tenant: upgrade it", default);
+
     private async Task<Reading> AskAsync(
         DateTimeOffset since, LedgerGrouping by, bool looksAtBroker, CancellationToken cancel)
     {
@@ -95,11 +118,13 @@ internal sealed class ClusterLedger(Participation cluster)
             ReadLedger = new ReadLedger
             {
                 SinceMs = since.ToUnixTimeMilliseconds(), By = by.ToString(), LooksAtBroker = looksAtBroker,
+                UntilMs = Scope.Until?.ToUnixTimeMilliseconds() ?? 0, Tenants = Scope.Tenants,
             },
         }, cancel);
+        answers = [.. answers.Select(one => (one.Node, Check(one.Node, one.Answer)))];
         var parts = answers.Where(answer => !answer.Answer.IsError)
             .Select(answer => NodeAnswers.Read<LedgerPart>(answer.Answer)).ToList();
-        var doubtful = await ResolveAsync(parts, cancel);
+        var doubtful = LedgerView.Of(Scope.Select(await ResolveAsync(parts, cancel)), by);
         var members = cluster.Members.All;
         var shards = members.Select(member => member.State.ShardCount).DefaultIfEmpty().Max();
         var nodes = answers.Where(answer => !answer.Answer.IsError).Select(answer => answer.Node).ToHashSet();
@@ -111,14 +136,18 @@ internal sealed class ClusterLedger(Participation cluster)
             parts.Select(part => part.Since).Append(since).Max(),
             new NodeLedgers(
                 LedgerView.Group(parts.SelectMany(part => part.Agent)),
-                LedgerView.Group(parts.SelectMany(part => part.Writer).Concat(LedgerView.Of(doubtful, by))),
+                LedgerView.Group(parts.SelectMany(part => part.Writer).Concat(doubtful)),
                 nodes)
             {
                 SilentWriters = [.. writers.Keys.Except(nodes)],
             },
             destination => shards > 0
                 && parts.Sum(part => part.EmptyShards?.GetValueOrDefault(destination) ?? 0) >= shards,
-            [.. answers.Where(answer => answer.Answer.IsError).Select(answer => answer.Answer.Error)],
+            [
+                .. answers.Where(answer => answer.Answer.IsError).Select(answer => answer.Answer.Error),
+                .. answers.Where(answer => !answer.Answer.IsError).Zip(parts).Where(one => IsWanted(one.First.Node))
+                    .SelectMany(one => one.Second.Gaps),
+            ],
             parts.Select(part => part.Began).DefaultIfEmpty().Min(), writers,
             [
                 .. answers.Where(answer => !answer.Answer.IsError).Zip(parts).Join(

@@ -13,10 +13,11 @@ namespace Weir.Node.Operate.Ledger;
 internal sealed record DepartedLines(
     IReadOnlyList<LedgerBalance> Rows, IReadOnlyDictionary<string, string> Names, IReadOnlyList<string> Gaps)
 {
-    private enum Gap { Truncated, WholeDays, NoTenants, NoTotals }
+    private enum Gap { Truncated, WholeDays, NoTenants, NoSelectedTenant, NoServices, NoTotals }
 
-    /// <summary>The key of the row for departed hosts in a ledger that is grouped by source or destination, because
-    /// their reports name neither. In a ledger by tenant, it is used for the reports that name no tenants.</summary>
+    /// <summary>The key of the row for departed hosts in a ledger that is grouped by source, destination or service,
+    /// because their reports name none of these. In a ledger by tenant, it is used for the reports that name no
+    /// tenants.</summary>
     public const string Key = "(departed hosts)";
 
     /// <param name="departed">The last reports of departed hosts, with the latest departure first.</param>
@@ -24,8 +25,9 @@ internal sealed record DepartedLines(
     /// <param name="expected">The nodes that a complete ledger has to include; null if that is not checked.</param>
     public static DepartedLines Sum(
         IEnumerable<DepartedLedger> departed, IReadOnlyList<CountedNode> running, DateTimeOffset since,
-        LedgerGrouping by, IEnumerable<InventoryHost>? expected = null)
+        LedgerGrouping by, IEnumerable<InventoryHost>? expected = null, LedgerScope? scope = null)
     {
+        scope ??= LedgerScope.All;
         // Identify a spool by host name and creation time, to count it once. A host that enrols again has a new id but
         // the same counts, and hosts from one disk image differ only in name.
         var spools = running.Select(node => (node.Name, node.SpoolCreatedAt.ToUnixTimeMilliseconds())).ToHashSet();
@@ -37,11 +39,13 @@ internal sealed record DepartedLines(
         {
             if (!ids.Add(host.Id) || !spools.Add((host.Name, summary.SpoolCreatedAt.ToUnixTimeMilliseconds())))
                 continue;
-            gaps.AddRange(FindGaps(summary, since, by).Select(gap => (gap, host.Name)));
+            gaps.AddRange(FindGaps(summary, since, by, scope).Select(gap => (gap, host.Name)));
             var hasKeys = by is LedgerGrouping.Node or LedgerGrouping.Hour
                 || (by == LedgerGrouping.Tenant && summary.IsByTenant);
-            foreach (var row in LedgerView.Of(summary.Rows.Where(row => row.Hour >= since), by, host.Id))
+            foreach (var row in LedgerView.Of(scope.Select(summary.Rows.Where(row => row.Hour >= since)), by, host.Id))
             {
+                if (by == LedgerGrouping.Service && row.Kind == LedgerKind.Samples) continue;
+                if (by == LedgerGrouping.Service) gaps.Add((Gap.NoServices, host.Name));
                 names[host.Id] = host.Name;
                 rows.Add(DiscardForgotten(row, host) with { Key = hasKeys ? row.Key : Key, Destination = null });
             }
@@ -57,15 +61,25 @@ internal sealed record DepartedLines(
     public static bool HasDiscardedBacklog(InventoryHost host) =>
         host is { Status: HostStatus.Retired, BacklogBytes: > 0 };
 
-    private static IEnumerable<Gap> FindGaps(LedgerSummary summary, DateTimeOffset since, LedgerGrouping by)
+    private static IEnumerable<Gap> FindGaps(
+        LedgerSummary summary, DateTimeOffset since, LedgerGrouping by, LedgerScope scope)
     {
         if (summary.Since > since && summary.Since > summary.SpoolCreatedAt) yield return Gap.Truncated;
-        if (by == LedgerGrouping.Tenant && !summary.IsByTenant) yield return Gap.NoTenants;
+        if (scope.Tenants is { } tenants)
+        {
+            // A report names no destinations, so the tenant of lines without their own is unknown.
+            var mayBeDefault = tenants.Defaults.Values.Any(tenant => tenant.Length > 0)
+                && summary.Rows.Any(row => row.Hour >= since && row.Note.Tenant.Length == 0);
+            if (!summary.IsByTenant || mayBeDefault) yield return Gap.NoSelectedTenant;
+        }
+        else if (by == LedgerGrouping.Tenant && !summary.IsByTenant) yield return Gap.NoTenants;
 
         var days = summary.Rows.Where(row => row.Hour >= since && row.Hour < summary.HourlySince);
-        var start = since.UtcDateTime;
-        var splitsDay = start.Hour > 0 && days.Any(row => row.Hour.UtcDateTime.Date == start.Date);
-        if (splitsDay || (by == LedgerGrouping.Hour && days.Any())) yield return Gap.WholeDays;
+        if (SplitsDay(since) || SplitsDay(scope.Until) || (by == LedgerGrouping.Hour && days.Any()))
+            yield return Gap.WholeDays;
+
+        bool SplitsDay(DateTimeOffset? time) =>
+            time?.UtcDateTime is { Hour: > 0 } utc && days.Any(row => row.Hour.UtcDateTime.Date == utc.Date);
     }
 
     private static string Describe(IGrouping<Gap, string> hosts)
@@ -79,6 +93,8 @@ internal sealed record DepartedLines(
             Gap.WholeDays => $"older lines of {which} are counted by whole days (UTC), in the last hour of each day",
             Gap.NoTenants => $"the lines of {which} are counted as of their last report, in the row {Key}: "
                 + "the writers have no totals by tenant for them",
+            Gap.NoSelectedTenant => $"lines of {which} are not counted: their last reports do not name the tenant",
+            Gap.NoServices => $"the lines of {which} are in the row {Key}: their last reports name no services",
             _ => $"the lines of {which} are not counted: the writers have no totals for them",
         };
     }

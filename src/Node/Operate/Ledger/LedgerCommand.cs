@@ -2,8 +2,10 @@ using System.CommandLine;
 using Weir.Node.Operate.Requests;
 using Weir.Node.OperatingSystem.Logging;
 using Weir.Node.OperatingSystem.Terminal;
+using Weir.Protocol.Cluster;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Cluster.Writers;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Foundation.Text;
 
@@ -16,25 +18,34 @@ internal static class LedgerCommand
     {
         var options = new AdminClient.Options();
         var since = SinceOption.Create();
+        var until = SinceOption.CreateUntil();
         var by = new Option<string>("--by")
         {
-            Description = "Group the counts by source, destination, tenant, node or hour.",
+            Description = "Group the counts by source, destination, tenant, service, node (or host) or hour.",
             DefaultValueFactory = _ => "source",
         };
-        by.AcceptOnlyFromAmong([.. Enum.GetNames<LedgerGrouping>().Select(name => name.ToLowerInvariant())]);
+        by.AcceptOnlyFromAmong(LedgerRoutes.Groupings);
+        var tenant = new Option<string?>("--tenant") { Description = "Only the lines of this tenant." };
+        var node = new Option<string?>("--node") { Description = "Only the lines that this node has read." };
         var json = new Option<bool>("--json") { Description = "Print the API response as JSON." };
         var command = new Command(
             "ledger", "Show the outcome of every line. Exit code 1: lines were missed, lost or duplicated.")
         {
-            since, by, json,
+            since, until, by, tenant, node, json,
         };
         options.AddTo(command);
         command.SetAction((parsed, cancel) => options.AskAsync(parsed, async (client, token) =>
         {
-            var path = $"/api/v1/ledger?by={parsed.GetValue(by)}&since={Uri.EscapeDataString(parsed.GetValue(since)!)}";
-            var answer = await client.GetAsync<LedgerAnswer>(path, token);
+            var query = QueryString.Create(new Dictionary<string, string?>
+            {
+                ["by"] = parsed.GetValue(by), ["since"] = parsed.GetValue(since), ["until"] = parsed.GetValue(until),
+                ["tenant"] = parsed.GetValue(tenant), ["node"] = parsed.GetValue(node),
+            }.Where(parameter => parameter.Value is not null));
+            var answer = await client.GetAsync<LedgerAnswer>(LedgerRoutes.Path + query, token);
             if (parsed.GetValue(json)) client.Output.WriteLine(JsonText.Write(answer));
-            else Print(answer, await client.GetNamesAsync(token), client.Screen);
+            else Print(answer, client.Screen);
+            if (!parsed.GetValue(json) && parsed.GetValue(until) is not null)
+                SinceOption.PrintPeriod(answer.Since, answer.Until, client.Screen);
             foreach (var missing in client.Screen.Abridge(answer.Missing, answer.Absences))
                 client.Errors.WriteLine(Readable.Line($"weir: the ledger is incomplete: {missing}"));
             return DifferenceOf(answer) == 0 && !MissedIn(answer).Any() ? ExitCodes.Done : ExitCodes.Failed;
@@ -42,7 +53,7 @@ internal static class LedgerCommand
         return command;
     }
 
-    internal static void Print(LedgerAnswer answer, NodeNames names, Screen screen)
+    internal static void Print(LedgerAnswer answer, Screen screen)
     {
         var table = new TextTable(
             new Column(answer.By.ToString().ToLowerInvariant()) { Wanted = 40 }, "read",
@@ -52,11 +63,15 @@ internal static class LedgerCommand
         var folded = FindFoldedHosts(answer, screen);
         var byFolding = answer.Rows.ToLookup(row => folded.Contains(row.Key!));
         // The answer has a row for each node. The table sums the rows that have the same key.
-        foreach (var same in byFolding[false].GroupBy(row => (row.Key, row.Kind)))
+        var keys = byFolding[false].GroupBy(row => (row.Key, row.Kind));
+        if (answer.By == LedgerGrouping.Service)
+            keys = keys.OrderByDescending(same => same.Sum(row => row.Read.Bytes));
+        var nodes = answer.Nodes.ToDictionary(node => node.Id);
+        foreach (var same in keys)
         {
             var key = same.Key.Key!;
-            if (answer.By == LedgerGrouping.Node)
-                key = answer.Departed?.GetValueOrDefault(key) is { } name ? $"{name} (departed)" : names.Of(key);
+            if (answer.By == LedgerGrouping.Node && nodes.TryGetValue(key, out var node))
+                key = NameNode(node, answer, screen);
             Add(table, key.Length > 0 ? key : "(none)", LedgerView.Sum(same));
         }
 
@@ -66,7 +81,9 @@ internal static class LedgerCommand
         if (answer.Rows.Count != 1 && answer.Samples is { } samples) Add(table, "total", samples);
         table.Print(screen);
         if (folded.Count > 0) screen.WriteLine($"Departed hosts share a row: {Screen.ListAllHint}.");
-        if (answer.Total.Read.Lines > 0)
+        if (answer.By == LedgerGrouping.Service)
+            screen.WriteLine("Counts the lines of loki.write by their timestamps. Bytes are uncompressed text.");
+        else if (answer.Total.Read.Lines > 0)
             screen.WriteLine("Bytes are measured after processing, and exclude lines that a pipeline dropped.");
         if (answer.Departed is { Count: > 0 } departed)
             screen.WriteLine($"Includes the last reported totals of {Amount.Of(departed.Count, "departed host")}.");
@@ -87,6 +104,14 @@ internal static class LedgerCommand
             screen.WriteLine($"A difference indicates a bug. {screen.Suggest("weir ledger --by hour")} shows when it "
                 + $"arose, and {screen.Suggest("weir audit")} checks the endpoint. See docs/runbook.md.");
         }
+    }
+
+    /// <summary>Names a node, with its status unless it is running. Scripts get one word for all hosts whose counts
+    /// come from a last report.</summary>
+    private static string NameNode(LedgerNode node, LedgerAnswer answer, Screen screen)
+    {
+        if (screen.Width is null && answer.Departed?.ContainsKey(node.Id) == true) return $"{node.Name} (departed)";
+        return node.Status == HostInventory.GetName(HostStatus.Alive) ? node.Name : $"{node.Name} ({node.Status})";
     }
 
     /// <returns>The ids of the departed hosts that are summed in one row. A host with a backlog, a loss or dead letters

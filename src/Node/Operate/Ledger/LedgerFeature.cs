@@ -11,7 +11,7 @@ internal sealed class LedgerFeature : Feature
 
     public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
     [
-        new LedgerRoutes(fleet.Cluster, fleet.Time),
+        new LedgerRoutes(fleet.Cluster, fleet.Delivery, fleet.Time),
         new ServiceRoutes(fleet.Cluster, fleet.Time),
         new AuditRoutes(fleet.Cluster, fleet.Delivery, fleet.Time) { Writers = fleet.Directories?.Known },
     ];

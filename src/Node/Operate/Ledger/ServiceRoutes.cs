@@ -28,8 +28,12 @@ internal sealed class ServiceRoutes(Participation cluster, TimeProvider time) : 
 
     private static readonly TimeSpan Recent = TimeSpan.FromHours(1);
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/services", async context =>
-        await AdminServer.JsonAsync(context, await ReadAsync(context.RequestAborted)));
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/services", AnswerAsync)
+        .Describe(static () => new(
+            "countServiceLines", "Count each service's lines since the last full hour", typeof(ServicesAnswer)));
+
+    private async Task AnswerAsync(HttpContext context) =>
+        await AdminServer.JsonAsync(context, await ReadAsync(context.RequestAborted));
 
     private async Task<ServicesAnswer> ReadAsync(CancellationToken cancel)
     {

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Weir.Node.Operate.Requests;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Logging;
 using Weir.Protocol.Batches;
@@ -34,14 +35,20 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
     /// <summary>Returns this node's routes; null if it does not know the endpoints, as on a host.</summary>
     public Func<RoutedStreams?> ReadRoutes { get; init; } = () => null;
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/tail", TailAsync);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/tail", TailAsync).Describe(static () => new(
+        "tail", "Follow the lines of all nodes as they are read", typeof(string),
+        ApiParameter.Text("selector", "A search filter. Default: all lines."), ApiParameter.Tenant,
+        ApiParameter.Flag("contains", "Match parts of words."),
+        ApiParameter.Flag("entries", "Send all lines of each matching entry."),
+        ApiParameter.Integer("lines_per_second", "The most lines that each node sends.", 1, int.MaxValue),
+        ApiParameter.Flag("evictable", "Let a further client take the place of this one.")) { IsEventStream = true });
 
     private async Task TailAsync(HttpContext context)
     {
         var query = context.Request.Query["selector"].ToString();
         try
         {
-            if (context.Request.Query["contains"] is ["true" or "1"]) query = LogFilter.ToContains(query);
+            if (context.Request.Query["contains"] == "true") query = LogFilter.ToContains(query);
             _ = LogFilter.Parse(query);
         }
         catch (LogQlException malformed)
@@ -86,8 +93,8 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         try
         {
             return await cluster.Tails.TailAsync(
-                query, linesPerSecond, context.Features.Get<TenantScope>()?.Tenants,
-                readsEntries: context.Request.Query["entries"] is ["true" or "1"], ServeAsync, context.RequestAborted);
+                query, linesPerSecond, TenantSelections.ReadTenants(context),
+                readsEntries: context.Request.Query["entries"] == "true", ServeAsync, context.RequestAborted);
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
@@ -101,7 +108,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         }
 
         Task ServeAsync(TailFeed feed, CancellationToken cancel) =>
-            context.Request.Query["evictable"] is ["true" or "1"]
+            context.Request.Query["evictable"] == "true"
                 ? _evictable.RunAsync(stop => SendAsync(context, feed, stop), ended.Task, cancel)
                 : SendAsync(context, feed, cancel);
     }
@@ -117,7 +124,7 @@ internal sealed class LiveTailRoutes(Participation cluster, TimeProvider time) :
         var buffer = new ArrayBufferWriter<byte>(16 * 1024);
         var refused = new HashSet<string>(StringComparer.Ordinal);
         var roster = Roster.Read(
-            cluster.Members, context.Features.Get<TenantScope>()?.Tenants,
+            cluster.Members, TenantSelections.ReadTenants(context),
             isLimited: context.Features.Get<TenantScope>() is not null);
         var names = roster.Names;
         var reader = new Reader(feed.ReadsEntries ? new LiveExceptions() : null, new LineIdentities());

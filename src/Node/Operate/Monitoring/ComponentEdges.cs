@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Pipeline.Components;
@@ -10,21 +9,6 @@ namespace Weir.Node.Operate.Monitoring;
 /// use its rules.</summary>
 internal static class ComponentEdges
 {
-    public static void Write(Utf8JsonWriter json, IReadOnlyList<ComponentState> components)
-    {
-        json.WriteStartArray("edges");
-        foreach (var (from, to, signal) in List(components))
-        {
-            json.WriteStartObject();
-            json.WriteString("from", from);
-            json.WriteString("to", to);
-            json.WriteString("signal", signal);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-    }
-
     public static IEnumerable<(string From, string To, string Signal)> List(IReadOnlyList<ComponentState> components)
     {
         var owners = new Dictionary<object, string>(ReferenceEqualityComparer.Instance);

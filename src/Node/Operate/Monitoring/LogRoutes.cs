@@ -9,5 +9,6 @@ internal sealed class LogRoutes(ProcessLog log) : IAdminRoutes
     public const string Path = "/api/v1/log";
 
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, context =>
-        AdminServer.TextAsync(context, StatusCodes.Status200OK, string.Join('\n', log.Recent)));
+        AdminServer.TextAsync(context, StatusCodes.Status200OK, string.Join('\n', log.Recent)))
+        .Describe(static () => new("getOwnLog", "Get the end of this node's own log", typeof(string)));
 }

@@ -20,4 +20,6 @@ internal sealed class MonitoringFeature : Feature
         new ComponentRoutes(node.All),
         new AlloyRoutes(node.Running),
     ];
+
+    public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) => [new OpenApiRoutes()];
 }

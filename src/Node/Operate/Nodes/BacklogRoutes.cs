@@ -48,10 +48,25 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/api/v1/lanes/{id}/discard", context => HandleAsync(context, DiscardAsync));
-        routes.MapPost("/api/v1/lanes/{id}/move", context => HandleAsync(context, MoveAsync));
-        routes.MapPost("/api/v1/lanes/{id}/tenant", context => HandleAsync(context, MoveTenantAsync));
-        routes.MapPost("/api/v1/lanes/{id}/discard-streams", context => HandleAsync(context, DiscardStreamsAsync));
+        routes.MapPost("/api/v1/lanes/{id}/discard", context => HandleAsync(context, DiscardAsync))
+            .Describe(static () => new(
+                "discardLane", "Delete the backlog of an orphaned lane", typeof(LaneDiscarded),
+                ApiParameter.Flag("force", "Delete it even if the endpoint is still configured."),
+                ApiParameter.Flag("set_aside", "Delete only the streams that are set aside.")));
+        routes.MapPost("/api/v1/lanes/{id}/move", context => HandleAsync(context, MoveAsync)).Describe(static () => new(
+            "moveLane", "Move the backlog of a lane to another endpoint", typeof(LaneMoved),
+            ApiParameter.Text("to", "The endpoint's name, or one of its lanes. Optional if there is only one."),
+            ApiParameter.Flag("all_tenants", "Move all lanes of the same endpoint.")));
+        routes.MapPost("/api/v1/lanes/{id}/tenant", context => HandleAsync(context, MoveTenantAsync))
+            .Describe(static () => new(
+                "moveLaneToTenant", "Give the backlog of a held lane to another tenant", typeof(TenantMoved),
+                ApiParameter.Text("to", "The tenant.") with { IsRequired = true },
+                ApiParameter.Integer("min_age_ms", "Move only data of at least this age.", 0, uint.MaxValue)));
+        routes.MapPost("/api/v1/lanes/{id}/discard-streams", context => HandleAsync(context, DiscardStreamsAsync))
+            .Describe(static () => new(
+                "discardStreams", "Delete the backlog of some streams of a lane", typeof(StreamsDiscarded),
+                ApiParameter.Text("selector", "A stream selector.") with { IsRequired = true },
+                ApiParameter.Flag("preview", "Only list the streams."), ApiParameter.Node));
     }
 
     private static Task RejectAsync(HttpContext context, string text) =>
@@ -176,11 +191,9 @@ internal sealed class BacklogRoutes(Participation cluster, Directories? director
     private async Task MoveTenantAsync(HttpContext context, ClusterView view, List<LaneView> parts)
     {
         var (id, to) = (parts[0].Id, context.Request.Query["to"].ToString());
-        var age = context.Request.Query["min_age_ms"].FirstOrDefault() ?? "0";
+        _ = uint.TryParse(context.Request.Query["min_age_ms"], CultureInfo.InvariantCulture, out var minAgeMs);
         parts = parts.FindAll(part => part.BacklogFragments > 0);
-        var error = !uint.TryParse(age, CultureInfo.InvariantCulture, out var minAgeMs)
-                ? "min_age_ms must be a number of milliseconds"
-            : to.Length is 0 or > OfferLimits.NameLengthMax || !TenantChoice.IsSendable(to)
+        var error = to.Length is 0 or > OfferLimits.NameLengthMax || !TenantChoice.IsSendable(to)
                 ? $"the tenant must have 1 to {OfferLimits.NameLengthMax} printable ASCII characters"
             : view.Broker is not null ? "lanes cannot be moved in a fleet with RabbitMQ"
             : parts.Count == 0 ? $"lane {id} has no backlog on a running node: see {CommandCatalogue.Lanes}" : null;

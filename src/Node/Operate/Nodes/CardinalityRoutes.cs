@@ -12,5 +12,7 @@ internal sealed class CardinalityRoutes(NodeDelivery delivery) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/cardinality", context =>
         AdminServer.JsonAsync(
-            context, new CardinalityAnswer([.. delivery.Cardinality.OrderByDescending(label => label.Values)])));
+            context, new CardinalityAnswer([.. delivery.Cardinality.OrderByDescending(label => label.Values)])))
+        .Describe(static () => new(
+            "getCardinality", "List the labels that this node's guards track", typeof(CardinalityAnswer)));
 }

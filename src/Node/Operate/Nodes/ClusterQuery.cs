@@ -1,4 +1,5 @@
 using System.Globalization;
+using Weir.Node.OperatingSystem.Http.Server;
 
 namespace Weir.Node.Operate.Nodes;
 
@@ -15,6 +16,22 @@ internal sealed record ClusterQuery(
     public const string Names = "names";
     public const int LimitMax = 1000;
 
+    /// <summary>Describes the parameters that every list with pages has.</summary>
+    public static ApiParameter[] DescribePage() =>
+    [
+        ApiParameter.Integer("limit", "Return one page with this many rows.", 1, LimitMax),
+        ApiParameter.Integer("offset", "The rows before the page.", 0, int.MaxValue) with { Requires = "limit" },
+        ApiParameter.Text("filter", "Only the rows that contain this text.") with { Requires = "limit" },
+    ];
+
+    /// <summary>Describes the parameters that choose and order a list of <c>/api/v1/cluster</c>.</summary>
+    public static ApiParameter[] DescribeLists() =>
+    [
+        ApiParameter.Choice("list", "The list to page through.", Members, Lanes, Names) with { Requires = "limit" },
+        ApiParameter.Text("sort", "The column to sort by. Default: problems first.") with { Requires = "limit" },
+        ApiParameter.Text("node", "Only the rows of the node with this id, or self.") with { Requires = "limit" },
+    ];
+
     public string ToPath() => string.Create(CultureInfo.InvariantCulture,
         $"/api/v1/cluster?list={List}&limit={Limit}&offset={Offset}&sort={Sort}")
         + $"&filter={Uri.EscapeDataString(Filter)}&node={Uri.EscapeDataString(Node)}";
@@ -28,15 +45,13 @@ internal sealed record ClusterQuery(
     public static bool TryParse(IQueryCollection parameters, out ClusterQuery? query, out string error)
     {
         (query, error) = (null, "");
-        if (!parameters.ContainsKey("limit")) return true;
-        var (list, sort, offset) = (Read("list", Members), Read("sort", ""), 0);
+        if (Read("limit", "").Length == 0) return true;
+        var list = Read("list", Members);
+        var sort = Read("sort", "");
+        var limit = int.Parse(Read("limit", ""), CultureInfo.InvariantCulture);
+        var offset = int.Parse(Read("offset", "0"), CultureInfo.InvariantCulture);
         var keys = PagedCluster.GetSortKeys(list);
-        if (!int.TryParse(Read("limit", ""), CultureInfo.InvariantCulture, out var limit) || limit is < 1 or > LimitMax)
-            error = $"limit must be a number from 1 to {LimitMax}";
-        else if (!int.TryParse(Read("offset", "0"), CultureInfo.InvariantCulture, out offset) || offset < 0)
-            error = "offset must be a number, 0 or more";
-        else if (list is not (Members or Lanes or Names)) error = "list must be members, lanes or names";
-        else if (sort.Length > 0 && !keys.Contains(sort)) error = $"sort must be one of {string.Join(", ", keys)}";
+        if (sort.Length > 0 && !keys.Contains(sort)) error = $"sort must be one of {string.Join(", ", keys)}";
         else query = new ClusterQuery(list, limit, offset, Read("filter", ""), sort, Read("node", ""));
         return query is not null;
 

@@ -1,4 +1,5 @@
 using Weir.Node.Features;
+using Weir.Node.Operate.Monitoring;
 using Weir.Node.Operate.Requests;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Cluster;
@@ -29,20 +30,40 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/v1/cluster", AnswerClusterAsync);
-        routes.MapGet("/api/v1/nodes", context => AnswerAsync(context, view => view.Members));
-        routes.MapGet("/api/v1/shards", context => AnswerAsync(context, view => view.Shards));
-        routes.MapGet("/api/v1/tenants", context => AnswerAsync(context, view => view.Tenants));
-        routes.MapGet("/api/v1/destinations", context => AnswerAsync(context, view => view.Destinations));
+        routes.MapGet("/api/v1/cluster", AnswerClusterAsync).Describe(static () => new(
+            "getCluster", "Get the nodes, shards and lanes of the cluster", typeof(ClusterAnswer),
+            [
+                .. ClusterQuery.DescribePage(), .. ClusterQuery.DescribeLists(),
+                ApiParameter.Flag("brief", "In a large fleet, list only the writers and what has problems."),
+            ]));
+        routes.MapGet("/api/v1/nodes", context => AnswerAsync(context, view => view.Members)).Describe(static () => new(
+            "listNodes", "List the nodes", typeof(IReadOnlyList<MemberView>)));
+        routes.MapGet("/api/v1/shards", context => AnswerAsync(context, view => view.Shards)).Describe(static () => new(
+            "listShards", "List the shards with their owners", typeof(IReadOnlyList<ShardView>)));
+        routes.MapGet("/api/v1/tenants", context => AnswerAsync(context, view => view.Tenants))
+            .Describe(static () => new(
+                "listTenants", "List the backlog and rate of each tenant", typeof(IReadOnlyList<TenantView>)));
+        routes.MapGet("/api/v1/destinations", context => AnswerAsync(context, view => view.Destinations))
+            .Describe(static () => new(
+                "listDestinations", "List the destinations", typeof(IReadOnlyList<DestinationView>)));
         routes.MapGet("/api/v1/nodes/{id}", context => NodeAnswers.AskAsync(
-            context, cluster, Id(context), new Request { Details = new Details() }));
+            context, cluster, Id(context), new Request { Details = new Details() })).Describe(static () => new(
+            "getNode", "Get the components of a node", typeof(NodeDetails)));
         routes.MapPost("/api/v1/nodes/{id}/drain", context => NodeAnswers.AskAsync(
-            context, cluster, Id(context), new Request { Drain = new Drain() }));
-        routes.MapPost("/api/v1/shards/rebalance", RebalanceAsync);
-        routes.MapPost("/api/v1/lanes/{id}/pause", context => PauseAsync(context, isPaused: true));
-        routes.MapPost("/api/v1/lanes/{id}/resume", context => PauseAsync(context, isPaused: false));
-        routes.MapPost("/api/v1/lanes/{id}/retry", context => RetryAsync(context, acceptsAnswer: false));
-        routes.MapPost("/api/v1/lanes/{id}/accept", context => RetryAsync(context, acceptsAnswer: true));
+            context, cluster, Id(context), new Request { Drain = new Drain() })).Describe(static () => new(
+            "drainNode", "Let a node deliver its backlog and exit", typeof(DrainAnswer)));
+        routes.MapPost("/api/v1/shards/rebalance", RebalanceAsync).Describe(static () => new(
+            "rebalanceShards", "Rebalance the shard queues of a RabbitMQ fleet", typeof(List<WriterRebalanced>)));
+        routes.MapPost("/api/v1/lanes/{id}/pause", context => PauseAsync(context, isPaused: true))
+            .Describe(static () => new("pauseLane", "Pause a lane", typeof(LanePaused)));
+        routes.MapPost("/api/v1/lanes/{id}/resume", context => PauseAsync(context, isPaused: false))
+            .Describe(static () => new("resumeLane", "Resume a paused lane", typeof(LanePaused)));
+        routes.MapPost("/api/v1/lanes/{id}/retry", context => RetryAsync(context, acceptsAnswer: false))
+            .Describe(static () => new(
+                "retryLane", "Retry a lane without waiting for its backoff", typeof(LaneRetried)));
+        routes.MapPost("/api/v1/lanes/{id}/accept", context => RetryAsync(context, acceptsAnswer: true))
+            .Describe(static () => new(
+                "acceptLaneResponse", "Count an endpoint's changed response as a success", typeof(LaneRetried)));
     }
 
     private static string Id(HttpContext context) => (string)context.Request.RouteValues["id"]!;

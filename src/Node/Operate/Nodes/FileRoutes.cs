@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Weir.Node.Operate.Requests;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Logging;
@@ -10,6 +11,7 @@ namespace Weir.Node.Operate.Nodes;
 /// <param name="Component">Id of the source.</param>
 /// <param name="Path">The file's path, as the source's status shows it.</param>
 /// <param name="From"><c>start</c> reads the whole file again, and <c>end</c> skips its unread part.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record FileRestartRequest(string Component, string Path, string From);
 
 /// <summary><c>/api/v1/nodes/{id}/files/restart</c>: moves the position of a source in a file.</summary>
@@ -19,7 +21,11 @@ internal sealed class FileRoutes(Participation cluster) : IAdminRoutes
     private const string End = "end";
 
     public void Map(IEndpointRouteBuilder routes) =>
-        routes.MapPost("/api/v1/nodes/{id}/files/restart", RestartAsync);
+        routes.MapPost("/api/v1/nodes/{id}/files/restart", RestartAsync).Describe(static () => new(
+            "restartFile", "Read a file again, or skip to its end", typeof(FileRestartAnswer))
+        {
+            Body = typeof(FileRestartRequest),
+        });
 
     private async Task RestartAsync(HttpContext context)
     {

@@ -12,5 +12,6 @@ internal sealed class LaneRoutes(NodeDelivery delivery) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/lanes", context =>
         AdminServer.JsonAsync(
-            context, new LanesAnswer([.. delivery.Lanes.Select(lane => lane.ForOutput())], delivery.SpoolUsage)));
+            context, new LanesAnswer([.. delivery.Lanes.Select(lane => lane.ForOutput())], delivery.SpoolUsage)))
+        .Describe(static () => new("listOwnLanes", "List this node's lanes", typeof(LanesAnswer)));
 }

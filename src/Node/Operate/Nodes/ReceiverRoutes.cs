@@ -26,7 +26,8 @@ internal sealed class ReceiverRoutes(Participation cluster, NodeDelivery deliver
     /// warning in the status.</summary>
     private static readonly TimeSpan StatusUpdatedWithin = TimeSpan.FromSeconds(2);
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Route, AnswerAsync);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Route, AnswerAsync).Describe(static () => new(
+        "testEndpoints", "Send an invalid request to each of this node's endpoints", typeof(ReceiversAnswer)));
 
     private async Task AnswerAsync(HttpContext context)
     {

@@ -17,6 +17,14 @@ internal sealed record GroupingRequest(
 {
     private const int SampleSecondsDefault = 5;
 
+    /// <summary>Describes the parameters of <see cref="ReadAsync"/>.</summary>
+    public static ApiParameter[] DescribeParameters() =>
+    [
+        .. SearchParameters.DescribeOrder(),
+        ApiParameter.Choice("source", "Read stored lines, or sample live ones.", "auto", "store", "live"),
+        ApiParameter.Integer("seconds", "The duration of a live sample.", 1, PatternScan.SampleSecondsMax),
+    ];
+
     /// <summary>Answers with JSON, or with 400 if a parameter is invalid.</summary>
     public static async Task AnswerAsync<T>(
         HttpContext context, TimeProvider time, Func<SearchParameters, CancellationToken, Task<T>> answer)
@@ -45,15 +53,14 @@ internal sealed record GroupingRequest(
         var order = asked.ReadOrder();
         var source = asked["source"] switch
         {
-            // Use only stored lines if the period is over, because a live sample says nothing about it.
-            "" or "auto" => order.To < asked.Now ? PatternSource.Store : PatternSource.Auto,
             "store" => PatternSource.Store,
             "live" => PatternSource.Live,
-            var text => throw new InvalidDataException($"source={text}: expected auto, store or live"),
+            // Use only stored lines if the period is over, because a live sample says nothing about it.
+            _ => order.To < asked.Now ? PatternSource.Store : PatternSource.Auto,
         };
         if (order.To == long.MaxValue) order.To = Math.Max(asked.Now, order.From);
         if (asked["since"].Length == 0) order.From = Math.Max(0, order.To - periodDefault);
-        var seconds = asked.ReadNumber("seconds", SampleSecondsDefault, PatternScan.SampleSecondsMax);
+        var seconds = asked.ReadNumber("seconds", SampleSecondsDefault);
         await FleetSearch.WaitForStartAsync(cluster, time, cancel);
         var roster = asked.ReadRoster(cluster.Members);
         var nodes = asked.ReadNodes(roster);

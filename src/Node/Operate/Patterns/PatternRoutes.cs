@@ -20,13 +20,26 @@ internal sealed class PatternRoutes(Participation cluster, TimeProvider time) : 
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(Path, context => GroupingRequest.AnswerAsync(context, time, ListAsync));
-        routes.MapGet(StagePath, context => GroupingRequest.AnswerAsync(context, time, MeasureAsync));
+        routes.MapGet(Path, context => GroupingRequest.AnswerAsync(context, time, ListAsync)).Describe(static () => new(
+            "listPatterns", "Group the lines of all nodes into patterns", typeof(PatternsAnswer),
+            [
+                .. GroupingRequest.DescribeParameters(),
+                ApiParameter.Integer("limit", "The most patterns.", 1, PatternTable.PatternsMax),
+            ]));
+        routes.MapGet(StagePath, context => GroupingRequest.AnswerAsync(context, time, MeasureAsync))
+            .Describe(static () => new(
+                "getPatternStage", "Get the stage that drops or samples a pattern", typeof(StageAnswer),
+                [
+                    .. GroupingRequest.DescribeParameters(),
+                    ApiParameter.Text("id", "The id of the pattern.") with { IsRequired = true },
+                    ApiParameter.Text("expression", "The expression of the pattern.") with { IsRequired = true },
+                    ApiParameter.Text("keep", "The share of its lines to keep, from 0 to below 1. Default: 0."),
+                ]));
     }
 
     private async Task<PatternsAnswer> ListAsync(SearchParameters asked, CancellationToken cancel)
     {
-        var limit = asked.ReadNumber("limit", PatternReport.LimitDefault, PatternTable.PatternsMax);
+        var limit = asked.ReadNumber("limit", PatternReport.LimitDefault);
         return (await GroupAsync(asked, new GroupLines(), cancel)).Report.List(limit);
     }
 

@@ -22,10 +22,11 @@ internal static class NodeAnswers
     private const int AskedMax = 256;
 
     /// <param name="node">The node's id or name.</param>
-    /// <param name="convert">Makes the response; null passes the answer on unchanged.</param>
+    /// <param name="convert">Makes the response, or returns null for a 404. Without it, the answer is passed on
+    /// unchanged.</param>
     public static async Task AskAsync(
         HttpContext context, Participation cluster, string node, Request request,
-        Func<NodeAnswer, object>? convert = null)
+        Func<NodeAnswer, object?>? convert = null)
     {
         if (!TryFind(cluster, node, out var id, out var problem))
         {
@@ -42,7 +43,8 @@ internal static class NodeAnswers
 
         if (convert is not null)
         {
-            await AdminServer.JsonAsync(context, convert(answer));
+            if (convert(answer) is { } converted) await AdminServer.JsonAsync(context, converted);
+            else await AdminServer.TextAsync(context, StatusCodes.Status404NotFound, $"not found on node {node}");
             return;
         }
 
@@ -85,11 +87,14 @@ internal static class NodeAnswers
     /// <summary>Returns messages that name the absent nodes whose counts are missing from a sum. In a fleet without a
     /// broker, no other node has the current counts of an absent node.</summary>
     /// <param name="reported">The hosts whose last report is in the sum, by id.</param>
+    /// <param name="isWanted">Selects nodes by id; null for all.</param>
     public static IEnumerable<string> DescribeAbsent(
-        Participation cluster, IReadOnlyDictionary<string, string>? reported = null)
+        Participation cluster, IReadOnlyDictionary<string, string>? reported = null,
+        Func<string, bool>? isWanted = null)
     {
         var roster = Roster.Read(cluster.Members);
         return roster.Gaps.Concat(roster.Nodes.Where(node => node.Absence?.HidesBacklog == true)
+            .Where(node => isWanted?.Invoke(node.Id) != false)
             .Select(node => $"{node.Absence!.Describe()}: its lines are "
                 + (reported?.ContainsKey(node.Id) == true ? "counted as of its last report" : "not counted"))
             .Order(StringComparer.Ordinal));

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
+using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Logging;
 using Weir.Node.OperatingSystem.Terminal;
 
@@ -13,6 +14,9 @@ internal static class ProgressEvents
     public const string Progress = "progress", Report = "report", Failure = "failure";
 
     private const string EventPrefix = "event: ", DataPrefix = "data: ";
+
+    public static ApiParameter DescribeParameter() => ApiParameter.Flag(
+        "progress", "Respond with server-sent events: progress, and then a report with the usual response.");
 
     public static async Task SendAsync<T>(HttpContext context, string name, T data)
     {

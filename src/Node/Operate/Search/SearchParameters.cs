@@ -18,6 +18,22 @@ internal sealed class SearchParameters(HttpContext context, DateTimeOffset now)
 
     public string this[string name] => context.Request.Query[name].ToString();
 
+    /// <summary>Describes the parameters that select lines.</summary>
+    public static ApiParameter[] DescribeSelection() =>
+    [
+        ApiParameter.Text("filter", "A search filter. Default: all lines."),
+        ApiParameter.Text("since", "The start of the period: a time, or a duration before now."),
+        ApiParameter.Text("until", "The end of the period: a time, or a duration before now."),
+        ApiParameter.Node, ApiParameter.Tenant,
+    ];
+
+    /// <summary>Describes the parameters of <see cref="ReadOrder"/> and <see cref="ReadNodes"/>.</summary>
+    public static ApiParameter[] DescribeOrder() =>
+    [
+        .. DescribeSelection(), ApiParameter.Flag("contains", "Match parts of words."),
+        ApiParameter.Flag("spool", "False leaves out undelivered lines."),
+    ];
+
     /// <summary>Reads the filter, tenant and period of a search. The caller sets the limit.</summary>
     public SearchLines ReadOrder()
     {
@@ -45,27 +61,13 @@ internal sealed class SearchParameters(HttpContext context, DateTimeOffset now)
             ?? throw new InvalidDataException($"{name}={text} {SearchTime.Expected}")
         : null;
 
-    public bool ReadFlag(string name) => this[name] switch
-    {
-        "" or "false" or "0" => false,
-        "true" or "1" => true,
-        var text => throw new InvalidDataException($"{name}={text}: expected true or false"),
-    };
+    // The route's ApiOperation has already checked the values that the next methods read.
+    public bool ReadFlag(string name) => this[name] == "true";
 
-    public int ReadNumber(string name, int standard, int most) => this[name] switch
-    {
-        "" => standard,
-        var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number > 0 && number <= most => number,
-        var text => throw new InvalidDataException($"{name}={text}: expected an integer from 1 to {most}"),
-    };
+    public int ReadNumber(string name, int standard) =>
+        this[name].Length > 0 ? int.Parse(this[name], CultureInfo.InvariantCulture) : standard;
 
-    public bool ReadIsForward() => this["direction"] switch
-    {
-        "" or "backward" => false,
-        "forward" => true,
-        var text => throw new InvalidDataException($"direction={text}: expected forward or backward"),
-    };
+    public bool ReadIsForward() => this["direction"] == "forward";
 
     public Roster ReadRoster(Members members)
     {

@@ -23,9 +23,22 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(Path, context => AnswerAsync(context, FindAsync));
-        routes.MapGet($"{Path}/counts", context => AnswerAsync(context, CountAsync));
-        routes.MapGet($"{Path}/context", context => AnswerAsync(context, FindAroundAsync));
+        routes.MapGet(Path, context => AnswerAsync(context, FindAsync)).Describe(static () => new(
+            "searchLogs", "Search the stored and undelivered lines of all nodes", typeof(LinesAnswer),
+            [
+                .. SearchParameters.DescribeOrder(),
+                ApiParameter.Integer("limit", "The most lines or entries.", 1, SearchLimits.LinesMax),
+                ApiParameter.Choice("direction", "Backward is newest first.", "backward", "forward"),
+                ApiParameter.Flag("entries", "Return all lines of each matching entry."),
+            ]));
+        routes.MapGet($"{Path}/counts", context => AnswerAsync(context, CountAsync)).Describe(static () => new(
+            "countLogs", "Count the lines that match a filter", typeof(CountsAnswer), SearchParameters.DescribeOrder()));
+        routes.MapGet($"{Path}/context", context => AnswerAsync(context, FindAroundAsync)).Describe(static () => new(
+            "getLogContext", "Get the lines around a line", typeof(LinesAnswer),
+            ApiParameter.Text("stream", "The labels of the line.") with { IsRequired = true },
+            ApiParameter.Text("at", "The timestamp of the line.") with { IsRequired = true },
+            ApiParameter.Integer("lines", "The lines or entries on each side.", 1, SearchLimits.ContextMax),
+            ApiParameter.Flag("entries", "Return whole entries."), ApiParameter.Node, ApiParameter.Tenant));
     }
 
     private async Task AnswerAsync<T>(
@@ -53,7 +66,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
     private static Task<LinesAnswer> FindAsync(SearchParameters asked, FleetSearch fleet, CancellationToken cancel)
     {
         var order = asked.ReadOrder();
-        order.Limit = asked.ReadNumber("limit", SearchLimits.LinesDefault, SearchLimits.LinesMax);
+        order.Limit = asked.ReadNumber("limit", SearchLimits.LinesDefault);
         order.IsForward = asked.ReadIsForward();
         order.ReadsEntries = asked.ReadFlag("entries");
         return fleet.FindAsync(order, cancel);
@@ -91,7 +104,7 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
         SearchParameters asked, FleetSearch fleet, CancellationToken cancel)
     {
         var at = asked.ReadTime("at") ?? throw new InvalidDataException("at is missing: pass the timestamp of a line");
-        var (filter, lines) = (SourceOf(asked["stream"]), asked.ReadNumber("lines", 5, SearchLimits.ContextMax));
+        var (filter, lines) = (SourceOf(asked["stream"]), asked.ReadNumber("lines", 5));
         var readsEntries = asked.ReadFlag("entries");
         if (readsEntries) lines++; // one more, because the entry at this timestamp may extend to both sides
         Task<LinesAnswer> ReadAsync(long from, long to, int limit) => fleet.FindAsync(new SearchLines

@@ -58,8 +58,8 @@ internal sealed record SeriesQuery(
         if (allowed is null && asked["tenant"].Length > 0) tenants.Add(asked["tenant"]);
         return new SeriesQuery(
             asked["by"].Length > 0 ? asked["by"] : "metric", asked["metric"], drop, tenants,
-            asked.ReadNumber("limit", SeriesLimits.RowsDefault, SeriesLimits.RowsMax),
-            asked.ReadNumber("seconds", SeriesLimits.SecondsMax, SeriesLimits.SecondsMax))
+            asked.ReadNumber("limit", SeriesLimits.RowsDefault),
+            asked.ReadNumber("seconds", SeriesLimits.SecondsMax))
         {
             Expression = asked["drop"],
             IsConfined = allowed is not null,

@@ -11,7 +11,15 @@ internal sealed class SeriesRoutes(FleetContext fleet) : IAdminRoutes
 {
     public const string Path = "/api/v1/series";
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync).Describe(static () => new(
+        "observeSeries", "Count the series that all nodes send by remote write", typeof(SeriesAnswer),
+        ApiParameter.Text("metric", "Only this metric."),
+        ApiParameter.Text("by", "The grouping: metric, tenant, node or the name of a label."),
+        ApiParameter.Text("drop", "A regular expression for the metrics that a rule should drop."),
+        ApiParameter.Tenant, ApiParameter.Node,
+        ApiParameter.Integer("limit", "The most rows.", 1, SeriesLimits.RowsMax),
+        ApiParameter.Integer("seconds", "The longest observation.", 1, SeriesLimits.SecondsMax),
+        ProgressEvents.DescribeParameter()));
 
     private async Task AnswerAsync(HttpContext context)
     {

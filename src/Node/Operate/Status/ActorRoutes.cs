@@ -7,5 +7,6 @@ namespace Weir.Node.Operate.Status;
 internal sealed class ActorRoutes(Supervisor host) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/actors", context =>
-        AdminServer.JsonAsync(context, host.Status));
+        AdminServer.JsonAsync(context, host.Status)).Describe(static () => new(
+        "getActors", "Get this node's actor tree", typeof(ActorStatus)));
 }

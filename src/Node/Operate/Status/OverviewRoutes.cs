@@ -26,12 +26,19 @@ internal sealed class OverviewRoutes(Participation cluster, TimeProvider time) :
     private Task<RecentLines?> _lines = Task.FromResult<RecentLines?>(null);
     private long _askedAt;
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(NodeAnswers.OverviewPath, async context =>
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(NodeAnswers.OverviewPath, AnswerAsync)
+        .Describe(static () => new(
+            "getOverview", "Get the health of the cluster and its problems", typeof(ClusterOverview))
+        {
+            Json = JsonText.PageAnswers,
+        });
+
+    private async Task AnswerAsync(HttpContext context)
     {
         var overview = await ReadAsync(LinesKeptFor).WaitAsync(context.RequestAborted);
         if (context.Features.Get<Stranger>() is not null) overview = StrangerOverview.Create(overview);
         await AdminServer.JsonAsync(context, overview, JsonText.PageAnswers);
-    });
+    }
 
     /// <param name="linesKeptFor">How old the nodes' ledgers may be.</param>
     public async Task<ClusterOverview> ReadAsync(TimeSpan linesKeptFor)

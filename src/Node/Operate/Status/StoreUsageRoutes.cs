@@ -11,5 +11,7 @@ internal sealed record StoreUsageAnswer(string Node, StoreUsage? Store);
 internal sealed class StoreUsageRoutes(string node, Func<StoreUsage?> measure) : IAdminRoutes
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet(
-        "/api/v1/logs/store", context => AdminServer.JsonAsync(context, new StoreUsageAnswer(node, measure())));
+        "/api/v1/logs/store", context => AdminServer.JsonAsync(context, new StoreUsageAnswer(node, measure())))
+        .Describe(static () => new(
+            "getStoreUsage", "Get the size of this node's embedded store", typeof(StoreUsageAnswer)));
 }

@@ -16,16 +16,37 @@ internal sealed class TenantRoutes(FleetContext fleet) : IAdminRoutes
 {
     public const string Path = "/api/v1/tenants/endpoints";
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync).Describe(static () => new(
+        "listTenantEndpoints", "List each tenant at each endpoint, with its limit", typeof(TenantsAnswer),
+        ApiParameter.Tenant));
 
     private async Task AnswerAsync(HttpContext context)
     {
-        var roster = Roster.Read(fleet.Cluster.Members);
-        var states = await FleetLanes.ListAsync(fleet.Cluster, roster, fleet.Directories, context.RequestAborted);
+        var tenants = TenantSelections.ReadTenants(context);
+        var isConfined = context.Features.Get<TenantScope>() is not null;
+        var answer = await ReadAsync(Roster.Read(fleet.Cluster.Members, tenants, isConfined), context.RequestAborted);
+        var rows = answer.Tenants.Where(row => tenants?.Contains(row.Tenant) != false);
+        // A reader with tenants sees nothing of the endpoints' configuration, which their errors can quote.
+        if (isConfined) rows = rows.Select(row => row with { Endpoint = "", Credentials = "", LastError = "" });
+        await AdminServer.JsonAsync(context, answer with { Tenants = [.. rows] });
+    }
+
+    /// <summary>Whether an endpoint configures the tenant, or a running node has a lane for it.</summary>
+    public async Task<bool> IsKnownAsync(string tenant, CancellationToken cancel)
+    {
+        var answer = await ReadAsync(Roster.Read(fleet.Cluster.Members), cancel);
+        return answer.Tenants.Any(row => row.Tenant == tenant && row.State != TenantReport.UnknownState)
+            || fleet.Delivery.Destinations.SelectMany(destination => destination.Settings.Endpoints)
+                .Any(endpoint => endpoint.TenantId == tenant);
+    }
+
+    private async Task<TenantsAnswer> ReadAsync(Roster roster, CancellationToken cancel)
+    {
+        var states = await FleetLanes.ListAsync(fleet.Cluster, roster, fleet.Directories, cancel);
         var pushed = fleet.Delivery.Destinations.Where(one => fleet.IsWriter || one.Settings.IsLocal);
-        var report = new TenantReport(pushed.ToDictionary(), fleet.FindDecidedLimits);
-        await AdminServer.JsonAsync(context, new TenantsAnswer(
+        var report = new TenantReport(pushed.ToDictionary(), fleet.ListDecidedLimits());
+        return new TenantsAnswer(
             report.Create(states.SelectMany(state => state.Lanes.Concat(state.ConfiguredLanes))),
-            states.Sum(state => (long)state.LanesOmitted), roster.DescribeBacklogGaps()));
+            states.Sum(state => (long)state.LanesOmitted), roster.DescribeBacklogGaps());
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Weir.Node.Operate.Requests;
 using Weir.Node.OperatingSystem.Logging;
 using Weir.Node.OperatingSystem.Terminal;
+using Weir.Routing.Cluster.Overview;
 
 namespace Weir.Node.Operate.Tenants;
 
@@ -52,6 +53,12 @@ internal static class TenantsCommand
         }
 
         table.Print(screen);
+        if (answer.Tenants.Any(row => row.State == TenantReport.UnknownState))
+        {
+            screen.WriteLine("unknown: the tenant has a limit, but is not configured and has no lane. To remove the "
+                + $"limit, run {screen.Suggest("weir cluster limit TENANT 0")}.");
+        }
+
         if (answer.LanesOmitted > 0)
             screen.WriteLine($"{answer.LanesOmitted} lanes with smaller backlogs are missing from these sums.");
     }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Weir.Node.Operate.Requests;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.Watch.Alerting.Evaluation;
 using Weir.Node.Watch.Alerting.Notifying;
@@ -29,10 +30,18 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(Path, context => ServeAsync(context, ListAsync));
-        routes.MapPost($"{Path}/test", context => ServeAsync(context, TestAsync));
-        routes.MapPost($"{Path}/silence", context => ServeAsync(context, SilenceAsync));
-        routes.MapPost($"{Path}/unsilence", context => ServeAsync(context, UnsilenceAsync));
+        routes.MapGet(Path, context => ServeAsync(context, ListAsync)).Describe(static () => new(
+            "listAlerts", "List the alerts and silences", typeof(AlertsAnswer), ApiParameter.Tenant));
+        routes.MapPost($"{Path}/test", context => ServeAsync(context, TestAsync)).Describe(static () => new(
+            "testAlertReceivers", "Send a test message to each receiver", typeof(List<NotificationTest>)));
+        routes.MapPost($"{Path}/silence", context => ServeAsync(context, SilenceAsync)).Describe(static () => new(
+            "silenceAlerts", "Mute the alerts that have these labels", typeof(SilenceView),
+            ApiParameter.Text("match", "LABEL=VALUE.") with { IsRequired = true, IsRepeatable = true },
+            ApiParameter.Text("for", "The duration, such as 2h.") with { IsRequired = true },
+            ApiParameter.Text("comment", "The reason, for other operators.")));
+        routes.MapPost($"{Path}/unsilence", context => ServeAsync(context, UnsilenceAsync)).Describe(static () => new(
+            "endSilence", "End a silence", typeof(SilenceView),
+            ApiParameter.Text("id", "The id of the silence.") with { IsRequired = true }));
     }
 
     private Task ServeAsync(HttpContext context, Func<HttpContext, AlertService, Task> serve) => getService() switch
@@ -47,6 +56,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
     {
         var (node, settings, now) = (service.Context, service.Settings, service.Context.Now);
         var tenants = context.Features.Get<TenantScope>()?.Tenants;
+        var wanted = TenantSelections.ReadTenants(context);
         var evaluator = (node.IsWriter ? node.Cluster.Members.Writers : [node.Cluster.Self.Id])
             .Select(id => node.Cluster.Members.Find(id)?.State)
             .FirstOrDefault(one => one?.Alerting?.IsEvaluating == true);
@@ -92,7 +102,7 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
             node.IsHost ? null : settings.Receivers.Exists(receiver => receiver.Accepts(alert));
 
         IEnumerable<AlertView> Show(IEnumerable<AlertRecord> alerts, Func<AlertRecord, bool?> hasReceiver) => alerts
-            .Where(alert => tenants is null || (alert.Tenant.Length > 0 && tenants.Contains(alert.Tenant)))
+            .Where(alert => wanted is null || (alert.Tenant.Length > 0 && wanted.Contains(alert.Tenant)))
             .Select(alert => Describe(alert, state.IsSilenced(alert, now)) with { HasReceiver = hasReceiver(alert) });
     }
 

@@ -35,12 +35,15 @@ internal sealed class RuleRoutes(Func<AlertService?> getService) : IAdminRoutes
 {
     public const string Path = AlertRoutes.Path + "/rules";
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, context => getService() switch
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, AnswerAsync).Describe(static () => new(
+        "listAlertRules", "List the alert rules with their state", typeof(RulesAnswer)));
+
+    private Task AnswerAsync(HttpContext context) => getService() switch
     {
         null => AdminServer.TextAsync(context, StatusCodes.Status409Conflict, "this node runs without alerts"),
         { Context.IsHost: true } => AdminServer.TextAsync(context, StatusCodes.Status409Conflict, AlertRoutes.HostHint),
         var service => AdminServer.JsonAsync(context, List(service)),
-    });
+    };
 
     private static RulesAnswer List(AlertService service)
     {

@@ -16,7 +16,13 @@ internal sealed record FilterAdviceAnswer(FilterAdvice? Advice, string? Contains
 /// list of services.</summary>
 internal sealed class FilterAdviceRoutes(Participation cluster, TimeProvider time) : IAdminRoutes
 {
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet($"{SearchRoutes.Path}/advice", AdviseAsync);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet($"{SearchRoutes.Path}/advice", AdviseAsync)
+        .Describe(static () => new(
+            "getFilterAdvice", "Get a correction of a search filter", typeof(FilterAdviceAnswer),
+            [
+                .. SearchParameters.DescribeSelection(), ApiParameter.Flag("empty", "The filter has found nothing."),
+                ApiParameter.Text("within", "The terms that the filter narrows."),
+            ]));
 
     private async Task AdviseAsync(HttpContext context)
     {

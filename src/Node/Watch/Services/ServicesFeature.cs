@@ -25,7 +25,12 @@ internal sealed class ServicesFeature(Func<AlertService?> getAlerts) : Feature
 
     private sealed class Routes(FleetContext fleet, Func<AlertService?> getAlerts) : IAdminRoutes
     {
-        public void Map(IEndpointRouteBuilder routes) => routes.MapGet(FilterHints.ServicesPath, ListAsync);
+        public void Map(IEndpointRouteBuilder routes) => routes.MapGet(FilterHints.ServicesPath, ListAsync)
+            .Describe(static () => new(
+                "listServices", "List the services of all nodes with their state", typeof(ServiceList),
+                ApiParameter.Text("name", "Only this service or project, with its details."), ApiParameter.Tenant,
+                ApiParameter.Flag("brief", "Leave out the figures that need a scan."),
+                ApiParameter.Flag("check", "Wait until the platforms have caught up with a deploy.")));
 
         private async Task ListAsync(HttpContext context)
         {

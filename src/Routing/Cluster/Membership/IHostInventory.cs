@@ -37,6 +37,15 @@ internal sealed record InventoryHost(
 
     public bool IsWriter { get; init; }
 
+    /// <summary>When the host joined the cluster; null for a writer or a revoked host.</summary>
+    public DateTimeOffset? JoinedAt { get; init; }
+
+    /// <summary>The start of the last time that the host was not running for an hour or more, before it returned at
+    /// <see cref="AbsentUntil"/>. Both are the Unix epoch if there was none.</summary>
+    public DateTimeOffset AbsentFrom { get; init; } = DateTimeOffset.UnixEpoch;
+
+    public DateTimeOffset AbsentUntil { get; init; } = DateTimeOffset.UnixEpoch;
+
     /// <summary>Whether the node has an embedded store. Null if its release does not report that.</summary>
     public bool? HasStore { get; init; }
 

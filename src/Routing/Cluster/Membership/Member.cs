@@ -62,4 +62,8 @@ public sealed record Member(
     /// <summary>Whether the node's version is below the minimum for this fleet. Such a node could misread a search or a
     /// change to its backlog, so it gets neither.</summary>
     internal bool NeedsUpgrade => PreviousRelease.IsNewerThan(State.Version);
+
+    /// <summary>Returns the word by which <c>weir cluster hosts</c> names the node's state. The node must come from
+    /// <see cref="Roster.Nodes"/>.</summary>
+    internal string GetStatus() => (Absence?.Status ?? HostStatus.Alive).ToString().ToLowerInvariant();
 }

@@ -170,6 +170,17 @@ internal sealed class HostInventory : IHostInventory
     {
         if (decision.Enrolled is not { } record)
             return new(decision.Revoked.Id, decision.Revoked.Name, HostStatus.Retired, null, 0);
+        return DescribeStatus(record) with
+        {
+            JoinedAt = DateTimeOffset.FromUnixTimeMilliseconds(
+                record.JoinedAtMs > 0 ? record.JoinedAtMs : decision.AtMs),
+            AbsentFrom = DateTimeOffset.FromUnixTimeMilliseconds(record.AbsentFromMs),
+            AbsentUntil = DateTimeOffset.FromUnixTimeMilliseconds(record.AbsentUntilMs),
+        };
+    }
+
+    private InventoryHost DescribeStatus(HostRecord record)
+    {
         var member = _members?.Find(record.Id);
         if (member is { IsLive: true } live)
         {
@@ -241,6 +252,14 @@ internal sealed class HostInventory : IHostInventory
                 Ledger = member.IsLive ? ByteString.Empty : Check(last?.Ledger ?? member.State.Ledger),
                 Remainder = HostRemainders.Find(member.State, last), GoneByMs = 0,
             };
+            var wasAbsent = before.Status is HostStatus.Stopped or HostStatus.Missing
+                && record.StartedAtMs - before.LastSeenMs >= TimeSpan.MillisecondsPerHour;
+            if (wasAbsent)
+            {
+                record.AbsentFromMs = before.LastSeenMs;
+                record.AbsentUntilMs = record.StartedAtMs;
+            }
+
             var hasTenantLedger = last is not null && LedgerSummary.DecodeByTenant(last.TenantLedger) is not null;
             record.TenantLedger = hasTenantLedger ? last!.TenantLedger : ByteString.Empty;
             record.TenantLedgerRunMs = hasTenantLedger ? record.StartedAtMs : 0;

@@ -16,6 +16,8 @@ internal sealed class FleetCounts(IReadOnlyDictionary<string, StreamCounts> node
 
     public IReadOnlyList<StreamCounts> Nodes { get; } = [.. nodes.Values];
 
+    public IReadOnlyDictionary<string, StreamCounts> ByNode => nodes;
+
     public IEnumerable<HourKey> Hours => _hours.Select(hour => hour.Key);
 
     /// <param name="keys">Keys that all have the same hour. The counts of their streams are summed.</param>

@@ -85,7 +85,7 @@ internal static class LetterLines
         foreach (var line in lines)
         {
             tally.Begin(line.Labels);
-            tally.Add(line.Timestamp);
+            tally.Add(line.Timestamp, line.Text.Length);
         }
 
         return tally.Take();

@@ -130,7 +130,7 @@ internal sealed record TenantMove(LaneKey Lane, string Tenant, TimeSpan MinAge =
                 isValid = LabelText.TryParse(reader.Labels, labels, out _);
                 if (isValid) tally.Begin(sets.Of(CollectionsMarshal.AsSpan(labels)));
             }
-            else if (isValid) tally.Add(reader.Timestamp);
+            else if (isValid) tally.Add(reader.Timestamp, reader.Line.Length);
         }
 
         return tally.Take();

@@ -92,7 +92,7 @@ internal sealed class StreamGroups
         foreach (ref var group in _groups.AsSpan(0, _count))
         {
             tally.Begin(group.Labels, group.EntriesBytes);
-            for (var i = group.First; i != None; i = _next[i]) tally.Add(entries[i].Timestamp);
+            for (var i = group.First; i != None; i = _next[i]) tally.Add(entries[i].Timestamp, entries[i].LineLength);
         }
     }
 

@@ -17,6 +17,7 @@ internal sealed class StreamTally
     private long _oldest = long.MaxValue;
     private long _newest = long.MinValue;
     private int _bytes;
+    private long _lineBytes;
 
     /// <summary>Sets the stream of the entries that are added next.</summary>
     public void Begin(LabelSet labels, int encodedBytes = 0)
@@ -26,7 +27,7 @@ internal sealed class StreamTally
         _bytes = encodedBytes;
     }
 
-    public void Add(long timestamp)
+    public void Add(long timestamp, int lineBytes)
     {
         if ((ulong)(timestamp - _start - 1) >= StreamEdge.SlotNanoseconds)
         {
@@ -35,6 +36,7 @@ internal sealed class StreamTally
         }
 
         _entries++;
+        _lineBytes += lineBytes;
         _oldest = Math.Min(_oldest, timestamp);
         _newest = Math.Max(_newest, timestamp);
         _hash = unchecked(_hash + StreamCount.HashOf(timestamp));
@@ -50,7 +52,7 @@ internal sealed class StreamTally
         {
             taken[next++] = new StreamCount(labels, hour, (int)tally.Edge.Entries, tally.Hash)
             {
-                EncodedBytes = tally.Bytes, Edge = tally.Edge,
+                EncodedBytes = tally.Bytes, Edge = tally.Edge, LineBytes = tally.LineBytes,
             };
         }
 
@@ -73,6 +75,7 @@ internal sealed class StreamTally
         tally.Edge = tally.Edge.Append(new StreamEdge(_entries, _oldest, _newest, _entries, _hash, Unordered: 0));
         tally.Hash = StreamCount.Add(tally.Hash, _hash);
         tally.Bytes += _bytes;
+        tally.LineBytes += _lineBytes;
         _bytes = 0;
         BeginRun();
     }
@@ -80,6 +83,7 @@ internal sealed class StreamTally
     private void BeginRun()
     {
         _entries = 0;
+        _lineBytes = 0;
         _hash = 0;
         _oldest = long.MaxValue;
         _newest = long.MinValue;
@@ -90,5 +94,6 @@ internal sealed class StreamTally
         public StreamEdge Edge;
         public long Hash;
         public int Bytes;
+        public long LineBytes;
     }
 }

@@ -65,9 +65,9 @@ public sealed class TenantGates
         }
     }
 
-    internal TenantLimits? FindDecided(string tenant)
+    internal Dictionary<string, TenantLimits> ListDecided()
     {
-        lock (_gate) return _decided.GetValueOrDefault(tenant);
+        lock (_gate) return new(_decided);
     }
 
     /// <summary>Forgets the gates of an endpoint that has no writer any more.</summary>

@@ -12,6 +12,9 @@ public enum LedgerGrouping : byte
     Tenant,
     Node,
     Hour,
+
+    /// <summary>It has no ledger rows, and is computed from the counts of streams.</summary>
+    Service,
 }
 
 /// <summary>Adds up rows of the ledger.</summary>

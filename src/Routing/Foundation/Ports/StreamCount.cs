@@ -21,6 +21,9 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
 
     internal StreamEdge Edge { get; init; }
 
+    /// <summary>The size of the entries' text, in bytes.</summary>
+    public long LineBytes { get; init; }
+
     /// <summary>Returns the hour of a timestamp, counted from the Unix epoch. An hour includes its end and excludes its
     /// start, like the ranges of Loki's <c>count_over_time</c>.</summary>
     public static int HourOf(long timestamp) => (int)((timestamp - 1) / HourNanoseconds);
@@ -49,6 +52,10 @@ public sealed record CountedStream(
 /// <param name="Hash">As in <see cref="StreamCount"/>.</param>
 public readonly record struct CountedHour(int Hour, long Entries, long Hash)
 {
+    /// <summary>The size of the entries' text. Null if some were counted before the spool recorded sizes.</summary>
+    [JsonIgnore]
+    public long? LineBytes { get; init; }
+
     /// <summary>When late lines of this hour were sent. Null if all lines were sent soon after their
     /// timestamps.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -89,6 +96,10 @@ public sealed record CountedLetters(
 /// streams.</param>
 public sealed record StreamCounts(IReadOnlyList<CountedStream> Streams, long Others) : CountFlags
 {
+    /// <summary><see cref="Others"/> by hour. Null if the node does not report that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CountedHour>? OtherHours { get; init; }
+
     /// <summary>Since when the node has delivered as it does now: alone, through a broker, or as a member of its
     /// cluster. Unix milliseconds.</summary>
     public long TopologySinceMs { get; init; }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Weir.Node.Deliver.Spool;
 using Weir.Protocol.Batches;
 using Weir.Routing.Foundation.Ports;
@@ -8,6 +9,7 @@ namespace Weir.Node.Tests.Deliver.Spool;
 public sealed class StreamTableTests : IAsyncDisposable
 {
     private const int New = 100;
+    private const int LineBytes = 7;
 
     private static readonly int Hour = (int)(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() / 3600);
 
@@ -44,6 +46,31 @@ public sealed class StreamTableTests : IAsyncDisposable
         var counts = await _rig.Spool.CountStreamsAsync(Hour, default);
         Assert.InRange(counts.Streams.Count, 1, StreamTable.StreamsMax - New);
         Assert.Equal(StreamTable.StreamsMax + StreamTable.ChangesMax, counts.Streams.Count + counts.Others);
+        Assert.Equal(counts.Others * LineBytes, Assert.Single(counts.OtherHours!).LineBytes);
+        Assert.All(counts.Streams, stream => Assert.Equal(LineBytes, stream.Hours[0].LineBytes));
+    }
+
+    [Fact]
+    public async Task Counts_without_bytes_are_kept_and_the_bytes_of_their_hours_stay_unknown()
+    {
+        _rig.Open();
+        await SendAsync(0, 2);
+        await _rig.Spool.DisposeAsync();
+        // The first stream has an hourly row of layout 4, and the second a record of 24 bytes.
+        var record = $"02000000{BinaryPrimitives.ReverseEndianness(Hour):x8}01{0:x30}";
+        _rig.Execute($"""
+            DELETE FROM stream_changes;
+            INSERT INTO stream_hours (hour, stream, entries, hash) VALUES ({Hour}, 1, 1, 0);
+            INSERT INTO stream_changes (counts) VALUES (x'{record}')
+            """);
+        _rig.Open();
+
+        for (var i = 0; i < StreamTable.ChangesMax; i++) await SendAsync(0, 3);
+
+        var hours = (await _rig.Spool.CountStreamsAsync(Hour, default)).Streams.Select(stream => stream.Hours[0]);
+        const int Sent = StreamTable.ChangesMax;
+        Assert.Equal([Sent + 1, Sent + 1, Sent], hours.Select(hour => hour.Entries));
+        Assert.Equal([null, null, Sent * LineBytes], hours.Select(hour => hour.LineBytes));
     }
 
     [Fact]
@@ -68,7 +95,10 @@ public sealed class StreamTableTests : IAsyncDisposable
         await _rig.CommitAsync(new Fragment(like.Key, like.Endpoints, like.Facts, like.Body)
         {
             Streams = [.. Enumerable.Range(first, count).Select(n => new StreamCount(
-                _labels.Of([new Label("n", $"{n}")]), Hour, 1, n) { Edge = new StreamEdge(1, 5, 5, 1, 25, 0) })],
+                _labels.Of([new Label("n", $"{n}")]), Hour, 1, n)
+            {
+                Edge = new StreamEdge(1, 5, 5, 1, 25, 0), LineBytes = LineBytes,
+            })],
         });
     }
 }

@@ -47,6 +47,25 @@ public sealed class AuditCommandTests : OperatorTrial
     }
 
     [Theory]
+    [InlineData("2023-11-14T22:00:00Z", "2023-11-14T23:00:00Z", 1, "differs")]
+    [InlineData("2023-11-14T20:00:00Z", "2023-11-14T22:00:00Z", 2, null)]
+    public async Task It_compares_only_the_hours_before_until(string since, string until, int code, string? result)
+    {
+        await using var rig = await ClusterRig.StartAsync();
+        using var empty = new ScriptedLogQuery(() => []);
+        var lookup = new EndpointLookup(empty, sharesServer: true, isInsisted: true, TimeProvider.System);
+        await rig.Delivery.ApplyAsync(ClusterRig.Destination,
+            DeliveryFixture.Settings(DeliveryFixture.Endpoint(Always(204)) with { Lookup = lookup }));
+        await SendAsync(rig, "1");
+
+        Assert.Equal(code, await RunAsync(rig, "audit", "--since", since, "--until", until, "--json"));
+        var answer = JsonDocument.Parse($"{Output}").RootElement;
+        Assert.StartsWith(until[..^1], $"{answer.GetProperty("until")}", StringComparison.Ordinal);
+        var hosts = answer.GetProperty("hosts").EnumerateArray();
+        Assert.Equal(result, hosts.Select(host => $"{host.GetProperty("result")}").SingleOrDefault());
+    }
+
+    [Theory]
     [Trait("Kind", "Wording")]
     [InlineData(200, 1, "retention")]
     [InlineData(404, 2, "a web page titled \"Not Found\"; this address does not serve queries")]

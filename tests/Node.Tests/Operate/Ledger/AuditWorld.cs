@@ -133,7 +133,7 @@ internal sealed class AuditWorld(Random random, int secondOfHour) : TimeProvider
     {
         var tally = new StreamTally();
         tally.Begin(Labels);
-        foreach (var line in lines) tally.Add(line.Timestamp);
+        foreach (var line in lines) tally.Add(line.Timestamp, line.Line.Length);
         return tally.Take();
     }
 

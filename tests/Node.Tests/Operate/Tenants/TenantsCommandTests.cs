@@ -15,7 +15,7 @@ public sealed class TenantsCommandTests : OperatorTrial
     public async Task It_lists_configured_and_held_tenants_with_their_limits_and_without_secrets()
     {
         await using var rig = await ClusterRig.StartAsync(
-            ties: new() { FindDecidedLimits = tenant => tenant == "quiet" ? new TenantLimits(5, 5, 0) : null });
+            ties: new() { ListDecidedLimits = () => new() { ["quiet"] = new TenantLimits(5, 5, 0) } });
         await using var component = new WriteComponent(
             new RecordingHost(ClusterRig.Destination, TimeProvider.System), rig.Delivery, _ => Always(401),
             (_, _) => throw new NotSupportedException("the url has no lookups"));

@@ -47,7 +47,13 @@ internal sealed class ConfigurationRoutes(ConfigurationState state, string? path
 
     public Fault? HostNameNote { get; init; }
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/configuration", AnswerAsync);
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/configuration", AnswerAsync)
+        .Describe(static () => new(
+            "getConfiguration", "Get this node's configuration and its findings", typeof(ConfigurationAnswer),
+            ApiParameter.Flag("built_in", "Return only the text of the built-in configuration, if it runs."))
+        {
+            OtherResponse = typeof(BuiltInAnswer),
+        });
 
     private async Task AnswerAsync(HttpContext context)
     {

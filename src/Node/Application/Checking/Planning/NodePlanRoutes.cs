@@ -31,14 +31,21 @@ internal sealed class NodePlanRoutes(
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(Route, async context =>
+        routes.MapGet(Route, ShowSetupAsync).Describe(static () => new(
+            "getPlanSetup", "Get the place of the key that signs a plan for this node", typeof(NodePlanSetup)));
+        routes.MapPost(Route, AnswerAsync).Describe(static () => new(
+            "planNode", "Predict the effect of a configuration on this node", typeof(PlanReport))
         {
-            // A failure to store the key, as on a full disk, is ignored. Planning the node's own file needs no key.
-            await _key.StoreAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await AdminServer.JsonAsync(context, new NodePlanSetup(
-                _key.Folder, Directory.Exists(settings.Configuration) && Membership.Read(_key.Folder) is null));
+            Body = typeof(PlanRequest),
         });
-        routes.MapPost(Route, AnswerAsync);
+    }
+
+    private async Task ShowSetupAsync(HttpContext context)
+    {
+        // A failure to store the key, as on a full disk, is ignored. Planning the node's own file needs no key.
+        await _key.StoreAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await AdminServer.JsonAsync(context, new NodePlanSetup(
+            _key.Folder, Directory.Exists(settings.Configuration) && Membership.Read(_key.Folder) is null));
     }
 
     private async Task AnswerAsync(HttpContext context)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Weir.Node.Operate.Configuration;
 using Weir.Node.Operate.Monitoring;
 using Weir.Node.OperatingSystem.Http.Server;
@@ -50,6 +51,7 @@ internal sealed record XRayEntry(
 /// stage.</param>
 /// <param name="Stages">Stage blocks to try instead of the component's own. Null uses its own stages.</param>
 /// <param name="OnDisk">Whether to try the stages in the file on disk, which may differ from the running ones.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record XRayRequest(
     string Component, XRayEntry? Entry = null, string Selector = "{}", string? Stages = null, bool OnDisk = false);
 
@@ -93,7 +95,14 @@ internal sealed class XRayRoutes(
     /// <summary>Returns the writers' endpoints for a destination. The list is empty outside a fleet.</summary>
     public Func<string, IReadOnlyList<EndpointRoute>> FindRoutes { get; init; } = _ => [];
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapPost("/api/v1/xray", async context =>
+    public void Map(IEndpointRouteBuilder routes) => routes.MapPost("/api/v1/xray", ReadAndAnswerAsync)
+        .Describe(static () => new(
+            "traceLine", "Show a line after each stage of a pipeline", typeof(XRayAnswer))
+        {
+            Body = typeof(XRayRequest),
+        });
+
+    private async Task ReadAndAnswerAsync(HttpContext context)
     {
         try
         {
@@ -103,9 +112,10 @@ internal sealed class XRayRoutes(
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException or FormatException)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                "the body must be JSON, {\"component\": \"loki.process.NAME\"}; entry and stages are optional");
+                "the body must be JSON, {\"component\": \"loki.process.NAME\"}; entry, selector, stages and "
+                + "on_disk are optional");
         }
-    });
+    }
 
     private async Task AnswerAsync(HttpContext context, XRayRequest request)
     {

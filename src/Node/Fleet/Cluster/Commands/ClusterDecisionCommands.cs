@@ -101,6 +101,14 @@ internal static class ClusterDecisionCommands
                 client.Output.WriteLine(Readable.Line(limited.RateBytes > 0
                     ? $"tenant {limited.Tenant} is limited to {Readable.Bytes(limited.RateBytes)} per second"
                     : $"tenant {limited.Tenant} uses the configured limits"));
+                if (limited is { IsUnknown: true, RateBytes: > 0 })
+                {
+                    var removal = client.Screen.Suggest("weir cluster limit", limited.Tenant, "0");
+                    client.Errors.WriteLine(Readable.Line(
+                        $"weir: the tenant {limited.Tenant} is unknown: it is not configured, and no running node has "
+                        + $"its data; see {client.Screen.Suggest("weir tenants")}, or undo it with {removal}"));
+                }
+
                 WarnIfIncomplete(client, limited.IsStored, limited.UnreachedWriters, "keeps the former limit");
                 return ExitCodes.Done;
             });

@@ -44,13 +44,22 @@ internal sealed record NodeForgotten(
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
 /// <param name="UnreachedWriters">As in <see cref="HostRevoked"/>.</param>
 internal sealed record HostsForgotten(
-    IReadOnlyList<EnrolledHost> Hosts, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null);
+    IReadOnlyList<EnrolledHost> Hosts, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null)
+{
+    /// <summary>The ids in the request that belong to no host.</summary>
+    public IReadOnlyList<string> UnknownIds { get => field ?? []; init; }
+}
 
 /// <param name="RateBytes">Log bytes per second. 0 if the configured limit applies.</param>
 /// <param name="IsStored">As in <see cref="HostRevoked"/>.</param>
 /// <param name="UnreachedWriters">As in <see cref="HostRevoked"/>.</param>
 internal sealed record TenantLimited(
-    string Tenant, long RateBytes, long BurstBytes, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null);
+    string Tenant, long RateBytes, long BurstBytes, bool IsStored, IReadOnlyList<string>? UnreachedWriters = null)
+{
+    /// <summary>No endpoint configures the tenant, and no running node has a lane for it. The limit is set all the
+    /// same, and applies when the tenant sends.</summary>
+    public bool IsUnknown { get; init; }
+}
 
 /// <param name="Actor">The name of the token; "" for the writer's own admin endpoint.</param>
 /// <param name="Writer">The name of the writer that served the request.</param>

@@ -23,7 +23,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
     private static readonly string[] FleetPaths =
     [
         "cluster", "nodes", "shards", "tenants", "destinations", "overview", "ledger", "audit", "tail", "deadletters",
-        "services", "hosts", "logs", "tokens", "history", "config", "alerts", "series",
+        "services", "hosts", "logs", "tokens", "history", "config", "alerts", "series", "openapi.json",
     ];
 
     /// <summary>The address of the writer that answered last. Later requests go to the same writer, because only the
@@ -64,6 +64,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
                 Content = body.Length > 0 ? new ByteArrayContent(body.ToArray()) : null,
             };
             request.Headers.TryAddWithoutValidation("Authorization", asked.Headers.Authorization.ToString());
+            if (ApiError.IsAcceptedBy(asked)) request.Headers.TryAddWithoutValidation("Accept", ApiError.MediaType);
             request.Content?.Headers.TryAddWithoutValidation("Content-Type", asked.ContentType);
             try
             {

@@ -28,8 +28,11 @@ internal sealed class CheckRoutes : IAdminRoutes
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(CheckReport.FleetRoute, context => AdminServer.JsonAsync(context, _check.Report));
-        routes.MapPost(CheckReport.FleetRoute, context => AdminServer.JsonAsync(context, _check.Start()));
+        routes.MapGet(CheckReport.FleetRoute, context => AdminServer.JsonAsync(context, _check.Report))
+            .Describe(static () => new(
+                "getClusterCheck", "Get the latest check of the fleet's paths", typeof(CheckReport)));
+        routes.MapPost(CheckReport.FleetRoute, context => AdminServer.JsonAsync(context, _check.Start()))
+            .Describe(static () => new("startClusterCheck", "Start a check of the fleet's paths", typeof(CheckReport)));
     }
 
     /// <param name="ready">Completes when the writer knows the other nodes.</param>

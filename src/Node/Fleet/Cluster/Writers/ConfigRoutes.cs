@@ -38,26 +38,39 @@ internal sealed class ConfigRoutes(
     public void Map(IEndpointRouteBuilder routes)
     {
         const string Path = ConfigStatus.Path;
-        routes.MapGet(Path, ShowStatusAsync);
+        routes.MapGet(Path, ShowStatusAsync).Describe(static () => new(
+            "getConfigStatus", "Get the latest rollout and the revision of each host", typeof(ConfigStatus),
+            ApiParameter.Text("host", "Only the hosts whose name contains this text."),
+            ApiParameter.Integer("limit", "The most hosts.", 0, int.MaxValue)));
         routes.MapGet($"{Path}/history",
-            context => AdminServer.JsonAsync(context, log.All.ConvertAll(RolloutEntry.Create)));
-        routes.MapGet($"{Path}/history/{{number}}", ShowDiffAsync);
-        routes.MapPost($"{Path}/apply", context => ChangeAsync(context, ValidateApply));
+            context => AdminServer.JsonAsync(context, log.All.ConvertAll(RolloutEntry.Create)))
+            .Describe(static () => new("listRollouts", "List the rollouts, newest first", typeof(List<RolloutEntry>)));
+        routes.MapGet($"{Path}/history/{{number}}", ShowDiffAsync).Describe(static () => new(
+            "getRolloutDiff", "Get the unified diff of a rollout", typeof(string)));
+        routes.MapPost($"{Path}/apply", context => ChangeAsync(context, ValidateApply)).Describe(static () => new(
+            "applyConfig", "Start a rollout", typeof(ConfigChanged)) { Body = typeof(ConfigChange) });
         routes.MapPost($"{Path}/rollback",
-            context => ChangeAsync(context, (change, _) => new ChangeRequest { Rollback = change.Revision ?? "" }));
-        routes.MapPost($"{Path}/pause", context => ChangeAsync(context, (_, _) => new() { Pause = true }));
-        routes.MapPost($"{Path}/resume", context => ChangeAsync(context, (_, _) => new() { Pause = false }));
+            context => ChangeAsync(context, (change, _) => new ChangeRequest { Rollback = change.Revision ?? "" }))
+            .Describe(static () => new(
+                "rollBackConfig", "Cancel the running rollout, or return to a revision", typeof(ConfigChanged))
+            {
+                Body = typeof(ConfigChange),
+            });
+        routes.MapPost($"{Path}/pause", context => ChangeAsync(context, (_, _) => new() { Pause = true }))
+            .Describe(static () => new(
+                "pauseRollout", "Pause the running rollout", typeof(ConfigChanged)) { Body = typeof(ConfigChange) });
+        routes.MapPost($"{Path}/resume", context => ChangeAsync(context, (_, _) => new() { Pause = false }))
+            .Describe(static () => new(
+                "resumeRollout", "Resume a paused rollout", typeof(ConfigChanged)) { Body = typeof(ConfigChange) });
     }
 
     private IEnumerable<Member> ListHosts() => findMembers() is { } members ? Roster.Read(members).Hosts : [];
 
     private Task ShowStatusAsync(HttpContext context)
     {
-        var (query, limit) = (context.Request.Query, int.MaxValue);
-        return query["limit"] is [{ } text]
-            && !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out limit)
-            ? AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, "limit must be a whole number")
-            : AdminServer.JsonAsync(context, ConfigStatus.Create(log, ListHosts(), $"{query["host"]}", limit));
+        var query = context.Request.Query;
+        var limit = int.TryParse(query["limit"], CultureInfo.InvariantCulture, out var given) ? given : int.MaxValue;
+        return AdminServer.JsonAsync(context, ConfigStatus.Create(log, ListHosts(), $"{query["host"]}", limit));
     }
 
     private Task ShowDiffAsync(HttpContext context)
@@ -88,7 +101,13 @@ internal sealed class ConfigRoutes(
                 : AdminServer.JsonAsync(context,
                     new ConfigChanged(RolloutEntry.Create(answer.Rollout), [.. warnings, .. answer.Warnings])));
         }
-        catch (Exception invalid) when (invalid is InvalidDataException or JsonException)
+        catch (JsonException malformed)
+        {
+            var fields = JsonText.TypeOf<ConfigChange>().Properties.Select(field => field.Name);
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
+                $"the body is invalid at {malformed.Path}: expected a JSON object with {string.Join(", ", fields)}");
+        }
+        catch (InvalidDataException invalid)
         {
             await ErrorResponse.WriteAsync(context, StatusCodes.Status400BadRequest, invalid.Message, Suggested);
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Node.Operate.Nodes;
+using Weir.Node.Operate.Tenants;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
@@ -16,13 +17,29 @@ internal sealed class DecisionRoutes(
     Decisions decisions, KnownWriters writers, HostInventory inventory,
     Func<List<ClusterDecision>, Task<(bool IsStored, string[] Unreached)>> publish) : IAdminRoutes
 {
+    /// <inheritdoc cref="TenantRoutes.IsKnownAsync"/>
+    public Func<string, CancellationToken, Task<bool>> IsKnownTenantAsync { get; init; } =
+        (_, _) => Task.FromResult(true);
+
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/v1/hosts", ListAsync);
-        routes.MapPost("/api/v1/hosts/{id}/revoke", RevokeAsync);
-        routes.MapPost("/api/v1/hosts/{id}/forget", ForgetAsync);
-        routes.MapPost("/api/v1/hosts/forget", ForgetHostsAsync);
-        routes.MapPost("/api/v1/tenants/{name}/limit", LimitAsync);
+        routes.MapGet("/api/v1/hosts", ListAsync).Describe(static () => new(
+            "listHosts", "List the enrolled hosts; with limit, one page of them", typeof(List<EnrolledHost>),
+            [
+                .. ClusterQuery.DescribePage(),
+                ApiParameter.Flag("all", "Add retired hosts to a page.") with { Requires = "limit" },
+            ]) { OtherResponse = typeof(HostPage) });
+        routes.MapPost("/api/v1/hosts/{id}/revoke", RevokeAsync).Describe(static () => new(
+            "revokeHost", "Revoke a host", typeof(HostRevoked)));
+        routes.MapPost("/api/v1/hosts/{id}/forget", ForgetAsync).Describe(static () => new(
+            "forgetNode", "Retire a host that is not running, or forget a stopped writer", typeof(NodeForgotten)));
+        routes.MapPost("/api/v1/hosts/forget", ForgetHostsAsync).Describe(static () => new(
+            "forgetHosts", "Retire several hosts", typeof(HostsForgotten),
+            ApiParameter.Text("id", "The id of a host.") with { IsRequired = true, IsRepeatable = true }));
+        routes.MapPost("/api/v1/tenants/{name}/limit", LimitAsync).Describe(static () => new(
+            "limitTenant", "Set or remove a tenant's rate limit", typeof(TenantLimited),
+            ApiParameter.Integer("rate", "Bytes per second; 0 removes the limit.", 0) with { IsRequired = true },
+            ApiParameter.Integer("burst", "The largest burst in bytes. Default: the rate.", 0)));
     }
 
     private Task ListAsync(HttpContext context)
@@ -53,9 +70,9 @@ internal sealed class DecisionRoutes(
     private EnrolledHost Describe(ClusterDecision decision)
     {
         var host = inventory.Describe(decision);
-        var since = decision.Enrolled is { JoinedAtMs: > 0 } record ? record.JoinedAtMs : decision.AtMs;
+        var since = host.JoinedAt ?? DateTimeOffset.FromUnixTimeMilliseconds(decision.AtMs);
         return new EnrolledHost(
-            host.Id, host.Name, decision.Revoked is not null, DateTimeOffset.FromUnixTimeMilliseconds(since),
+            host.Id, host.Name, decision.Revoked is not null, since,
             HostInventory.GetName(host.Status), host.LastSeen, host.BacklogBytes, host.HasUndeliveredData,
             host.IsLowerBound, host.IsProblem || host.Status == HostStatus.Rejected);
     }
@@ -142,16 +159,13 @@ internal sealed class DecisionRoutes(
     private async Task ForgetHostsAsync(HttpContext context)
     {
         var ids = context.Request.Query["id"];
-        if (ids.Count == 0)
-        {
-            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest, "specify each host as id=ID");
-            return;
-        }
-
         var records = ids.Distinct().Select(id => decisions.Find($"host/{id}")).OfType<ClusterDecision>();
         var gone = DescribeInOrder(records).FindAll(CanForget);
         var (isStored, unreached) = await RetireAsync(gone);
-        await AdminServer.JsonAsync(context, new HostsForgotten(gone, isStored, unreached));
+        await AdminServer.JsonAsync(context, new HostsForgotten(gone, isStored, unreached)
+        {
+            UnknownIds = [.. ids.OfType<string>().Distinct().Where(id => decisions.Find($"host/{id}") is null)],
+        });
     }
 
     private bool CanForget(EnrolledHost host) => host.Status != HostInventory.GetName(HostStatus.Alive)
@@ -163,18 +177,22 @@ internal sealed class DecisionRoutes(
     private async Task LimitAsync(HttpContext context)
     {
         var tenant = (string)context.Request.RouteValues["name"]!;
-        if (NumberOf(context, "rate") is not { } rate || NumberOf(context, "burst") is not { } burst
-            || tenant.Length > OfferLimits.NameLengthMax)
+        if (tenant.Length > OfferLimits.NameLengthMax)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                "specify a tenant, and whole numbers of bytes as rate and burst");
+                $"the name of a tenant has at most {OfferLimits.NameLengthMax} characters");
             return;
         }
 
+        var rate = NumberOf(context, "rate")!.Value;
+        var burst = NumberOf(context, "burst") ?? rate;
         var decided = decisions.Decide(
             new ClusterDecision { Tenant = new() { Name = tenant, RateBytes = rate, BurstBytes = burst } });
         var (isStored, unreached) = await publish([decided]);
-        await AdminServer.JsonAsync(context, new TenantLimited(tenant, rate, burst, isStored, unreached));
+        await AdminServer.JsonAsync(context, new TenantLimited(tenant, rate, burst, isStored, unreached)
+        {
+            IsUnknown = !await IsKnownTenantAsync(tenant, context.RequestAborted),
+        });
     }
 
     private static long? NumberOf(HttpContext context, string name) =>

@@ -15,7 +15,8 @@ internal sealed class HistoryRoutes(ActionHistory history) : IAdminRoutes
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, context => AdminServer.JsonAsync(
         context, history.All.ConvertAll(one => new HistoryEntry(
             DateTimeOffset.FromUnixTimeMilliseconds(one.AtMs), one.Action.Actor, one.Action.WriterName,
-            one.Action.Action, one.Action.Target))));
+            one.Action.Action, one.Action.Target)))).Describe(static () => new(
+        "listHistory", "List who changed what in the fleet", typeof(List<HistoryEntry>)));
 
     /// <summary>Serves a request. Each successful POST to a route of the fleet is recorded in the history, so a new
     /// route needs no code here. The exceptions are the plan and the fleet check, which change nothing.</summary>

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Primitives;
 using Weir.Node.Fleet.RemoteConfig.Managed;
+using Weir.Node.Operate.Monitoring;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Cluster;
 
@@ -10,10 +11,14 @@ namespace Weir.Node.Fleet.Cluster.Writers;
 internal static class ReaderRights
 {
     private const string TenantParameter = "tenant";
+    private const string LettersPath = "/api/v1/deadletters";
 
     /// <summary>Routes that filter by the request's <see cref="TenantScope"/>.</summary>
-    private const string TailPath = "/api/v1/tail", AlertsPath = "/api/v1/alerts", SeriesPath = "/api/v1/series",
-        ServicesPath = "/api/v1/services/status";
+    private static readonly string[] ScopedPaths =
+    [
+        "/api/v1/tail", "/api/v1/alerts", "/api/v1/series", "/api/v1/services/status", "/api/v1/ledger",
+        "/api/v1/tenants/endpoints", LettersPath,
+    ];
 
     /// <summary>Routes that read only the tenant that their <c>tenant</c> parameter names.</summary>
     private static readonly string[] SearchPaths =
@@ -28,7 +33,7 @@ internal static class ReaderRights
     public static string? Confine(HttpRequest request, PathString path, TokenRecord reader)
     {
         if (!HttpMethods.IsGet(request.Method)) return $"the token {reader.Name} is read-only; use an operator token";
-        if (path.Value == TokenRoutes.SelfPath) return null;
+        if (path.Value is TokenRoutes.SelfPath or OpenApiRoutes.Path) return null;
         if (path.StartsWithSegments(TokenRoutes.Path, StringComparison.OrdinalIgnoreCase))
             return "a reader cannot list tokens; use an operator token";
         if (path.StartsWithSegments(HistoryRoutes.Path, StringComparison.OrdinalIgnoreCase))
@@ -42,11 +47,12 @@ internal static class ReaderRights
         HashSet<string> tenants = [.. reader.Tenants.Where(tenant => asked.Length == 0 || tenant == asked)];
         if (tenants.Count == 0) return limit;
         request.HttpContext.Features.Set(new TenantScope(tenants));
-        if (path.Value is TailPath or AlertsPath or SeriesPath or ServicesPath) return null;
+        if (ScopedPaths.Contains(path.Value ?? "") || path.StartsWithSegments(LettersPath, StringComparison.Ordinal))
+            return null;
         if (!SearchPaths.Contains(path.Value ?? ""))
         {
             return $"{limit}; it works with `weir logs`, `weir tail`, `weir errors`, `weir patterns`, `weir series`, "
-                + "`weir services` and `weir alerts`";
+                + "`weir services`, `weir alerts`, `weir ledger`, `weir tenants` and `weir deadletters`";
         }
 
         if (tenants.Count > 1) return $"{limit}; choose one with --tenant, or the parameter tenant";

@@ -15,12 +15,17 @@ internal sealed class TokenRoutes(TokenRegistry tokens, DecisionSync sync) : IAd
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(Path, ListAsync);
-        routes.MapGet(SelfPath, context => context.Features.Get<TokenRecord>() is { } token
-            ? AdminServer.JsonAsync(context, Describe(token))
-            : AdminServer.TextAsync(context, StatusCodes.Status404NotFound, "the request has no cluster token"));
-        routes.MapPost($"{Path}/{{name}}/revoke", RevokeAsync);
+        routes.MapGet(Path, ListAsync).Describe(static () => new(
+            "listTokens", "List the cluster's tokens", typeof(List<ListedToken>)));
+        routes.MapGet(SelfPath, ShowOwnAsync).Describe(static () => new(
+            "getOwnToken", "Get the token of this request", typeof(ListedToken)));
+        routes.MapPost($"{Path}/{{name}}/revoke", RevokeAsync).Describe(static () => new(
+            "revokeToken", "Revoke a token", typeof(TokenRevoked)));
     }
+
+    private Task ShowOwnAsync(HttpContext context) => context.Features.Get<TokenRecord>() is { } token
+        ? AdminServer.JsonAsync(context, Describe(token))
+        : AdminServer.TextAsync(context, StatusCodes.Status404NotFound, "the request has no cluster token");
 
     private async Task ListAsync(HttpContext context)
     {

@@ -57,6 +57,7 @@ internal sealed class WriterServer : IAsyncDisposable
         _application.Use((HttpContext context, RequestDelegate next) =>
             context.Request.Path.StartsWithSegments(OperatorProxy.Prefix, StringComparison.OrdinalIgnoreCase)
                 ? access.CheckForwardedAsync(context, next) : next(context));
+        _application.Use(AdminServer.ExplainUnknownRouteAsync);
         _application.MapGrpcService<PeerService>();
         _application.MapGrpcService<RevisionService>();
         _application.MapGrpcService<OfferService>();

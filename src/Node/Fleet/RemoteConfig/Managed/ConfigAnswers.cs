@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Foundation.Compatibility;
@@ -10,6 +11,7 @@ namespace Weir.Node.Fleet.RemoteConfig.Managed;
 /// <param name="Revision">For a rollback: its target; null for the previous revision.</param>
 /// <param name="User">The user name that the client claims. The history also records the token.</param>
 /// <param name="Yes">For an apply: the value of <c>--yes</c>. Hosts ask for consent only if it is false.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ConfigChange(
     Dictionary<string, string>? Files = null, double TrialSeconds = ConfigChange.TrialSecondsDefault,
     string? Revision = null, string? User = null, bool? Yes = null, IReadOnlyList<string>? Canary = null,

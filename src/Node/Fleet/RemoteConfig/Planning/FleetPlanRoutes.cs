@@ -26,7 +26,13 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
     /// <summary>The time limit of a plan. It is below the 100 s for which a command waits.</summary>
     private static readonly TimeSpan DurationMax = TimeSpan.FromSeconds(90);
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Route, async context =>
+    public void Map(IEndpointRouteBuilder routes) => routes.MapPost(Route, AnswerAsync).Describe(static () => new(
+        "planFleet", "Predict the effect of a folder of configurations on the hosts", typeof(PlanReport))
+    {
+        Body = typeof(PlanRequest),
+    });
+
+    private async Task AnswerAsync(HttpContext context)
     {
         if (fleet.Directories is not { } directories)
         {
@@ -47,7 +53,7 @@ internal sealed class FleetPlanRoutes(FleetContext fleet) : IAdminRoutes
         await AdminServer.JsonAsync(context, errors.Length > 0
             ? new PlanSummary().CreateReport("", 0) with { Errors = errors }
             : await PlanAsync(request, candidate, hosts, roster.Names, context.RequestAborted));
-    });
+    }
 
     private async Task<PlanReport> PlanAsync(
         PlanRequest request, Revision candidate, List<Member> members, NodeNames names, CancellationToken cancel)

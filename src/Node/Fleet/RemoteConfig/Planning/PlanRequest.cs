@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using Weir.Node.Fleet.RemoteConfig.Managed;
 using Weir.Node.OperatingSystem.Http.Server;
@@ -14,6 +15,7 @@ namespace Weir.Node.Fleet.RemoteConfig.Planning;
 /// <param name="Proof">Only for the plan of one node. It proves that the caller may configure that node.</param>
 /// <param name="SampleSecondsMax">The longest time for which a host keeps sampling lines if the new configuration would
 /// drop every line that it has sampled so far.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record PlanRequest(
     Dictionary<string, string> Files, double SampleSeconds = PlanLimits.SampleSecondsDefault,
     int Hosts = PlanLimits.SampledHostsDefault, string? Proof = null, double SampleSecondsMax = 0)
@@ -21,7 +23,8 @@ internal sealed record PlanRequest(
     /// <returns>Null after responding with 400.</returns>
     public static async Task<PlanRequest?> ReadAsync(HttpContext context)
     {
-        var error = "the body must be JSON, such as {\"files\": {\"default.alloy\": \"TEXT\"}}";
+        var error = "the body must be JSON, such as {\"files\": {\"default.alloy\": \"TEXT\"}}; sample_seconds, "
+            + "sample_seconds_max, hosts and proof are optional";
         try
         {
             var request = await JsonText.ReadAsync<PlanRequest>(context.Request);

@@ -10,14 +10,18 @@ internal sealed class RolloutRoutes(FleetService fleet) : IAdminRoutes
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(Path, context => AdminServer.JsonAsync(context, fleet.View));
-        routes.MapPost($"{Path}/nodes/{{node}}/forget", context =>
-        {
-            var node = (string)context.Request.RouteValues["node"]!;
-            return fleet.Forget(node)
-                ? AdminServer.TextAsync(context, StatusCodes.Status200OK, $"{node} is forgotten")
-                : AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
-                    $"no node {node} has contacted this server");
-        });
+        routes.MapGet(Path, context => AdminServer.JsonAsync(context, fleet.View)).Describe(static () => new(
+            "getServedRollout", "Get the rollout of weir serve-config", typeof(RolloutView)));
+        routes.MapPost($"{Path}/nodes/{{node}}/forget", ForgetAsync).Describe(static () => new(
+            "forgetServedNode", "Let weir serve-config forget a node", typeof(string)));
+    }
+
+    private Task ForgetAsync(HttpContext context)
+    {
+        var node = (string)context.Request.RouteValues["node"]!;
+        return fleet.Forget(node)
+            ? AdminServer.TextAsync(context, StatusCodes.Status200OK, $"{node} is forgotten")
+            : AdminServer.TextAsync(
+                context, StatusCodes.Status400BadRequest, $"no node {node} has contacted this server");
     }
 }

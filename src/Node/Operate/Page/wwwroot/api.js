@@ -9,6 +9,8 @@ const answerMax = 120_000;
 export const retryAfter = 3000;
 const silenceMax = 20_000; // a tail has a comment every 5 s
 
+const ownTokenPath = '/api/v1/tokens/self';
+
 /** An answer that is no success. `status` is 0 when the node did not answer. */
 export class Refusal extends Error {
   constructor(status, text) {
@@ -39,9 +41,14 @@ export function setReaderTenant(tenant) {
   readerTenant = tenant;
 }
 
-function withTenant(path) {
-  if (!readerTenant || /[?&]tenant=/.test(path)) return path;
-  return `${path}${path.includes('?') ? '&' : '?'}tenant=${encodeURIComponent(readerTenant)}`;
+/** Screens change the parameter `turn` to repeat a request. The API has no such parameter, so it is not sent. */
+function locate(path) {
+  const [route, search] = path.split(/\?(.*)/s);
+  const parameters = new URLSearchParams(search);
+  parameters.delete('turn');
+  if (readerTenant && !parameters.has('tenant') && route !== ownTokenPath) parameters.set('tenant', readerTenant);
+  const query = `${parameters}`;
+  return root.origin + root.pathname + route.slice(1) + (query && `?${query}`);
 }
 
 /** Asks and gives the response; a refusal is thrown with the text that the node gave. */
@@ -51,8 +58,7 @@ export async function ask(path, { method = 'GET', json, text, signal } = {}) {
   const body = json === undefined ? text : JSON.stringify(json);
   let answer;
   try {
-    answer = await fetch(root.origin + root.pathname + withTenant(path).slice(1),
-      { method, headers, body, signal, cache: 'no-store', redirect: 'manual' });
+    answer = await fetch(locate(path), { method, headers, body, signal, cache: 'no-store', redirect: 'manual' });
   } catch (failure) {
     if (signal?.aborted && signal.reason.name !== 'TimeoutError') throw failure;
     throw new Refusal(0, 'The node is unreachable. It may be stopped, or the network is down.');
@@ -73,7 +79,7 @@ async function readRefusal(answer, path) {
   const isGenerated = headers.get('X-Weir-Token-Source') === 'generated';
   if (isGenerated || (message && headers.get('WWW-Authenticate')?.endsWith(' realm="weir"'))) {
     // Every node of a fleet passes this route to a writer, so a challenge there means that the token opens nothing.
-    if (hasClusterToken() && path !== '/api/v1/tokens/self') return new NodeTokenNeeded();
+    if (hasClusterToken() && path !== ownTokenPath) return new NodeTokenNeeded();
     const detail = { message, isGenerated, command: decodeURIComponent(headers.get('X-Weir-Token-Command') ?? '') };
     if (!isTokenAssigned) dispatchEvent(new CustomEvent('weir-locked', { detail }));
     return new Refusal(401, message);

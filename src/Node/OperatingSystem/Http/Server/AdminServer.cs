@@ -93,6 +93,7 @@ public sealed class AdminServer : IAsyncDisposable
         _application.Use(_access.CheckAsync);
         _application.UseExceptionHandler(new ExceptionHandlerOptions { ExceptionHandler = NameFailureAsync });
         _application.Use(RefuseMalformedAsync);
+        _application.Use(ExplainUnknownRouteAsync);
         try
         {
             await _application.StartAsync(cancel);
@@ -151,6 +152,21 @@ public sealed class AdminServer : IAsyncDisposable
                 + $"/. If a reverse proxy serves it under a path, let the proxy strip that path, or set {PrefixFlag}.")
             : next(context);
 
+    /// <summary>Gives the empty 404 and 405 of ASP.NET's routing a body, if the client asks for errors as JSON.
+    /// </summary>
+    internal static async Task ExplainUnknownRouteAsync(HttpContext context, RequestDelegate next)
+    {
+        await next(context);
+        var status = context.Response.StatusCode;
+        var isUnrouted = status is StatusCodes.Status404NotFound or StatusCodes.Status405MethodNotAllowed
+            && context.Response.ContentType is null;
+        if (!isUnrouted || !ApiError.IsAcceptedBy(context.Request)) return;
+        var error = ApiError.Create(
+            status, $"this node does not serve {context.Request.Method} for this path: see /api/v1/openapi.json");
+        if (status == StatusCodes.Status404NotFound) error = error with { Code = ApiError.UnknownRoute };
+        await error.WriteAsync(context);
+    }
+
     /// <summary>Describes an unhandled exception in the response. Otherwise an operator would see a bare 500.</summary>
     private static Task NameFailureAsync(HttpContext context)
     {
@@ -184,9 +200,12 @@ public sealed class AdminServer : IAsyncDisposable
     public static Task JsonAsync(HttpContext context, JsonObject answer) =>
         JsonAsync(context, answer, JsonText.Foreign);
 
-    /// <summary>Writes a response with one line of text.</summary>
+    /// <summary>Writes a response with one line of text, or an <see cref="ApiError"/> if the client asks for errors in
+    /// that form.</summary>
     public static Task TextAsync(HttpContext context, int status, string text)
     {
+        if (status >= StatusCodes.Status400BadRequest && ApiError.IsAcceptedBy(context.Request))
+            return ApiError.Create(status, text).WriteAsync(context);
         context.Response.StatusCode = status;
         context.Response.ContentType = "text/plain; charset=utf-8";
         return context.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(text + "\n")).AsTask();

@@ -45,7 +45,7 @@ public sealed class AgingFleetTests(ITestOutputHelper output)
         ProblemText.Print(overview, client.Screen);
         NodesCommand.Print(cluster.Members, client.Screen);
         var byNode = await client.GetAsync<LedgerAnswer>("/api/v1/ledger?by=node&since=30d", default);
-        LedgerCommand.Print(byNode, AdminClient.NamesOf(cluster.Members), client.Screen);
+        LedgerCommand.Print(byNode, client.Screen);
         var month = await client.GetAsync<LedgerAnswer>("/api/v1/ledger?by=tenant&since=30d", default);
         var quarter = await client.GetAsync<LedgerAnswer>("/api/v1/ledger?by=tenant&since=90d", default);
 
