@@ -59,6 +59,16 @@ public sealed class LabelSet : IEquatable<LabelSet>
     /// <summary>The length of <see cref="Series"/>.</summary>
     internal int SeriesBytes => _seriesBytes > 0 ? _seriesBytes : _seriesBytes = LabelFields.Measure(_labels);
 
+    /// <summary>Estimates the heap that the set takes while it is in a table. Its names are shared with other sets, and
+    /// its values may not be.</summary>
+    internal int EstimateBytes()
+    {
+        const int SetBytes = 192, LabelBytes = 40;
+        var bytes = SetBytes;
+        foreach (var label in _labels) bytes += LabelBytes + label.Value.Length * sizeof(char);
+        return bytes;
+    }
+
     public bool TryGet(string name, out string value)
     {
         int low = 0, high = _labels.Length - 1;

@@ -1,10 +1,11 @@
 using System.Runtime.CompilerServices;
+using Weir.Protocol.Collections;
 
 namespace Weir.Protocol.Batches;
 
 /// <summary>Caches a computed value for each label set. Lines mostly alternate among a few sets, which are found
 /// without a dictionary lookup.</summary>
-/// <param name="countMax">The maximum number of sets. Adding one more clears the cache.</param>
+/// <param name="countMax">The maximum number of sets. Adding one more evicts a part of them.</param>
 internal sealed class LabelSetCache<T>(int countMax) where T : class
 {
     private const int Places = 32;
@@ -24,7 +25,12 @@ internal sealed class LabelSetCache<T>(int countMax) where T : class
 
     public T Add(LabelSet labels, T value)
     {
-        if (_all.Count >= countMax) Clear();
+        if (_all.Count >= countMax)
+        {
+            _all.MakeRoom(countMax);
+            Array.Clear(_recent);
+        }
+
         if (_all.Count > 0 && _recent.Length < Places) _recent = new (LabelSet?, T?)[Places];
         return _all[labels] = value;
     }

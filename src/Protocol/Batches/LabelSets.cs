@@ -24,20 +24,23 @@ public sealed class LabelSets
     private int _count;
     private int _pruneAt = PrunedFrom;
 
-    public LabelSets() => Empty = Intern([]);
+    public LabelSets() => Empty = InternSorted([]);
 
     public LabelSet Empty { get; private set; }
 
     /// <param name="labels">The labels, in any order. If a name occurs twice, the last value wins. Labels with an empty
     /// value are left out, as in Prometheus.</param>
-    public LabelSet Of(ReadOnlySpan<Label> labels) => Intern(Normalize(labels));
+    public LabelSet Of(ReadOnlySpan<Label> labels) => InternSorted(Normalize(labels));
 
     public LabelSet Of(IEnumerable<KeyValuePair<string, string>> labels) =>
         Of(labels.Select(pair => new Label(pair.Key, pair.Value)).ToArray());
 
     /// <summary>Returns the set with one label added or replaced, or removed if the value is empty. This copies the
     /// labels, so callers should cache the result.</summary>
-    public LabelSet With(LabelSet set, string name, string value)
+    public LabelSet With(LabelSet set, string name, string value) => With(set, name, value, interns: true);
+
+    /// <param name="interns">If false, a set that is not interned yet is created without interning it.</param>
+    internal LabelSet With(LabelSet set, string name, string value, bool interns)
     {
         var labels = set.Labels;
         var at = 0;
@@ -45,10 +48,26 @@ public sealed class LabelSets
         var present = at < labels.Length && labels[at].Name == name;
         if (value.Length == 0) return present ? Derive(set, [.. labels[..at], .. labels[(at + 1)..]]) : set;
         if (present && labels[at].Value == value) return set;
-        return Derive(set, [.. labels[..at], new Label(name, value), .. labels[(present ? at + 1 : at)..]]);
+        Label[] sorted = [.. labels[..at], new Label(name, value), .. labels[(present ? at + 1 : at)..]];
+        if (interns && set.IsListed) return InternSorted(sorted);
+        var hash = HashOf(sorted);
+        return (set.IsListed ? Find(sorted, hash) : null) ?? new LabelSet(sorted, hash, isListed: false);
     }
 
     public LabelSet Without(LabelSet set, string name) => With(set, name, "");
+
+    /// <summary>Returns the interned set of those labels whose names are kept.</summary>
+    internal LabelSet Keep(LabelSet set, Func<string, bool> isKept)
+    {
+        var kept = new Label[set.Count];
+        var count = 0;
+        foreach (var label in set.Labels)
+            if (isKept(label.Name)) kept[count++] = label;
+        return count == set.Count ? set : InternSorted(kept[..count]);
+    }
+
+    /// <summary>Returns the interned set with the same labels.</summary>
+    internal LabelSet Intern(LabelSet set) => set.IsListed ? set : InternSorted(set.Labels.ToArray());
 
     /// <summary>Creates a label set without interning it, for a caller that keeps the set in its own table. Interning
     /// would cost 50% more memory per set, and displace the sets of log streams.</summary>
@@ -104,9 +123,9 @@ public sealed class LabelSets
 
     /// <summary>Interns a changed set only if the original was interned. See <see cref="CreateUnlisted"/>.</summary>
     private LabelSet Derive(LabelSet original, Label[] sorted) =>
-        original.IsListed ? Intern(sorted) : Create(sorted, HashOf(sorted), isListed: false);
+        original.IsListed ? InternSorted(sorted) : Create(sorted, HashOf(sorted), isListed: false);
 
-    private LabelSet Intern(Label[] sorted)
+    private LabelSet InternSorted(Label[] sorted)
     {
         var hash = HashOf(sorted);
         if (Find(sorted, hash) is { } known) return known;

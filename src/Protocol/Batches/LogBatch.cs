@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Weir.Protocol.Collections;
 
 namespace Weir.Protocol.Batches;
 
@@ -46,7 +47,7 @@ public sealed class LogBatch : IBatch<LogBatch>
 
     public LogBatch(int bytes = ArenaDefault, int entries = 1024)
     {
-        _bytes = ArrayPool<byte>.Shared.Rent(bytes);
+        _bytes = BufferPool.Rent(bytes);
         _entries = ArrayPool<Entry>.Shared.Rent(entries);
     }
 
@@ -83,7 +84,7 @@ public sealed class LogBatch : IBatch<LogBatch>
     /// <remarks>The arena may move: earlier spans become invalid, offsets stay valid.</remarks>
     public Memory<byte> Reserve(int bytes)
     {
-        if (_bytes.Length - _used < bytes) ArrayPool<byte>.Shared.Return(Grow(bytes));
+        if (_bytes.Length - _used < bytes) BufferPool.Return(Grow(bytes));
         return _bytes.AsMemory(_used);
     }
 
@@ -105,7 +106,7 @@ public sealed class LogBatch : IBatch<LogBatch>
             // the old arena is returned only after the copy, because `bytes` may point into it
             var before = Grow(bytes.Length);
             bytes.CopyTo(_bytes.AsSpan(_used));
-            ArrayPool<byte>.Shared.Return(before);
+            BufferPool.Return(before);
         }
         else bytes.CopyTo(_bytes.AsSpan(_used));
 
@@ -194,7 +195,7 @@ public sealed class LogBatch : IBatch<LogBatch>
     public void Dispose()
     {
         if (_bytes.Length == 0) return;
-        ArrayPool<byte>.Shared.Return(_bytes);
+        BufferPool.Return(_bytes);
         _entries.AsSpan(0, _count).Clear();
         ArrayPool<Entry>.Shared.Return(_entries);
         _bytes = [];
@@ -208,7 +209,7 @@ public sealed class LogBatch : IBatch<LogBatch>
     private byte[] Grow(int bytes)
     {
         Debug.Assert(_bytes.Length > 0, "used after its last owner disposed it");
-        var grown = ArrayPool<byte>.Shared.Rent(Math.Max(_bytes.Length * 2, _used + bytes));
+        var grown = BufferPool.Rent(Math.Max(_bytes.Length * 2, _used + bytes));
         _bytes.AsSpan(0, _used).CopyTo(grown);
         var before = _bytes;
         _bytes = grown;

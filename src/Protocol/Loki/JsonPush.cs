@@ -17,6 +17,9 @@ public sealed class JsonPush
     /// <summary>The maximum nesting depth of the JSON, including skipped members.</summary>
     public const int DepthMax = 16;
 
+    /// <summary>A stream with more entries is written in several pieces, each with the stream's labels.</summary>
+    private const int PieceBytes = 256 * 1024;
+
     private static readonly JsonReaderOptions Options = new() { MaxDepth = DepthMax };
 
     private readonly ArrayBufferWriter<byte> _entries = new();
@@ -24,16 +27,20 @@ public sealed class JsonPush
     private readonly ArrayBufferWriter<byte> _line = new();
     private readonly ArrayBufferWriter<byte> _metadata = new();
     private readonly List<Label> _pairs = [];
+    private bool _hasLabels; // whether the labels of the current stream have been read
 
     /// <summary>Whether labels that are invalid in Loki are passed through, so that <see cref="LabelText"/> later
     /// rejects only their stream. Otherwise they make the whole body malformed.</summary>
     public bool PassesBadLabels { get; init; }
 
+    /// <summary>Is told the size of an entry that is larger than a piece, before the buffers grow for it.</summary>
+    internal Action<int>? LargeEntryFound { get; init; }
+
     /// <summary>Whether a member of the last body was skipped.</summary>
     internal bool HasUnknownFields { get; private set; }
 
     /// <param name="json">The whole body, decompressed.</param>
-    /// <param name="request">Receives the request. After an error, it has the streams that were complete before the
+    /// <param name="request">Receives the request. After an error, it has the pieces that were complete before the
     /// error.</param>
     /// <param name="fault">The error message with its byte offset, or "" on success.</param>
     /// <returns>False when the body is malformed.</returns>
@@ -93,6 +100,7 @@ public sealed class JsonPush
 
         _entries.ResetWrittenCount();
         _pairs.Clear();
+        _hasLabels = false;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             var isStream = reader.ValueTextEquals("stream"u8);
@@ -100,7 +108,7 @@ public sealed class JsonPush
             reader.Read();
             var fault = "";
             if (isStream) fault = ReadLabels(ref reader);
-            else if (isValues) fault = ReadValues(ref reader);
+            else if (isValues) fault = ReadValues(ref reader, request);
             else Skip(ref reader);
             if (fault.Length > 0) return fault;
         }
@@ -125,7 +133,25 @@ public sealed class JsonPush
         var span = request.GetSpan(bytes);
         var header = PushRequestWriter.WriteStreamHeader(span, _labels.WrittenSpan, _entries.WrittenCount);
         _entries.WrittenSpan.CopyTo(span[header..]);
+        _entries.ResetWrittenCount();
         request.Advance(bytes);
+    }
+
+    /// <summary>Reads the labels of a stream that lists its values first.</summary>
+    /// <param name="ahead">A copy of the reader, at the start of the values.</param>
+    private string ReadLabelsAhead(Utf8JsonReader ahead)
+    {
+        _hasLabels = true;
+        ahead.Skip();
+        while (ahead.Read() && ahead.TokenType == JsonTokenType.PropertyName)
+        {
+            var isStream = ahead.ValueTextEquals("stream"u8);
+            ahead.Read();
+            if (isStream) return ReadLabels(ref ahead);
+            ahead.Skip();
+        }
+
+        return "";
     }
 
     private string ReadLabels(ref Utf8JsonReader reader)
@@ -133,6 +159,7 @@ public sealed class JsonPush
         if (reader.TokenType != JsonTokenType.StartObject) return "expected stream to be an object";
 
         _pairs.Clear();
+        _hasLabels = true;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             var name = reader.GetString() ?? "";
@@ -163,12 +190,13 @@ public sealed class JsonPush
     private static string ReadLabelValue(ref Utf8JsonReader reader) => reader.TokenType == JsonTokenType.String
         ? reader.GetString() ?? "" : JsonElement.ParseValue(ref reader).GetRawText();
 
-    private string ReadValues(ref Utf8JsonReader reader)
+    private string ReadValues(ref Utf8JsonReader reader, IBufferWriter<byte> request)
     {
         // Loki skips a null in place of the list or of an entry.
         if (reader.TokenType == JsonTokenType.Null) return "";
         if (reader.TokenType != JsonTokenType.StartArray) return "expected values to be an array";
 
+        var start = reader;
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
             if (reader.TokenType == JsonTokenType.Null) continue;
@@ -177,6 +205,7 @@ public sealed class JsonPush
                 return "expected a timestamp in nanoseconds, as a string";
             if (!reader.Read() || reader.TokenType != JsonTokenType.String) return "expected a line, as a string";
 
+            if (reader.ValueSpan.Length > PieceBytes) LargeEntryFound?.Invoke(reader.ValueSpan.Length);
             ReadText(ref reader, _line);
             _metadata.ResetWrittenCount();
             reader.Read();
@@ -192,6 +221,9 @@ public sealed class JsonPush
             var bytes = PushRequestWriter.EntryBytes(timestamp, _line.WrittenCount, _metadata.WrittenCount);
             _entries.Advance(PushRequestWriter.WriteEntry(
                 _entries.GetSpan(bytes), timestamp, _line.WrittenSpan, _metadata.WrittenSpan));
+            if (_entries.WrittenCount < PieceBytes) continue;
+            if (!_hasLabels && ReadLabelsAhead(start) is { Length: > 0 } fault) return fault;
+            WriteStream(request);
         }
 
         return "";

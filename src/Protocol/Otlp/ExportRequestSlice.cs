@@ -20,23 +20,6 @@ public static class ExportRequestSlice
         return !reader.IsMalformed;
     }
 
-    /// <summary>How many records from <paramref name="first"/> on fit into a part.</summary>
-    /// <param name="bytesMax">The limit for the size of the records alone. The first record is included even if it is
-    /// larger.</param>
-    public static int CountWithin(ReadOnlySpan<byte> request, int first, int bytesMax)
-    {
-        var (index, bytes) = (0, 0);
-        var reader = new ExportRecordReader(request);
-        while (reader.TryRead())
-        {
-            if (index >= first) bytes += FieldWriter.Bytes(reader.Record.Length);
-            if (bytes > bytesMax && index > first) break;
-            index++;
-        }
-
-        return Math.Max(index - first, 0);
-    }
-
     /// <summary>Writes a request with only <paramref name="count"/> records, starting at <paramref name="first"/>.
     /// Resources and scopes without any of these records are left out.</summary>
     /// <param name="request">A well-formed request.</param>

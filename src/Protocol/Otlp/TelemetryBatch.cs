@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Net;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 
 namespace Weir.Protocol.Otlp;
 
@@ -16,7 +17,7 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
     private ExportFacts _facts;
     private OtlpMessage? _opened;
 
-    /// <param name="bytes">An array from the shared pool, which the batch returns when it is disposed.</param>
+    /// <param name="bytes">A rented array, which the batch returns when it is disposed.</param>
     /// <param name="length">Bytes of the request, which <see cref="ExportRequest.TryInspect"/> has checked.</param>
     /// <param name="facts">The result of <see cref="ExportRequest.TryInspect"/>.</param>
     public TelemetryBatch(OtlpSignal signal, byte[] bytes, int length, in ExportFacts facts)
@@ -93,6 +94,12 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
     {
         Close();
         var bytes = _bytes;
+        if (!BufferPool.IsPooled(bytes))
+        {
+            bytes = ArrayPool<byte>.Shared.Rent(_length);
+            _bytes.AsSpan(0, _length).CopyTo(bytes);
+        }
+
         (_bytes, _length) = ([], 0);
         return bytes;
     }
@@ -101,25 +108,31 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
     public TelemetryBatch Copy()
     {
         var request = Request;
-        var bytes = ArrayPool<byte>.Shared.Rent(Math.Max(request.Length, 1));
+        var bytes = BufferPool.Rent(Math.Max(request.Length, 1));
         request.CopyTo(bytes);
+        var copy = CreateSibling(bytes, request.Length, _facts);
         Checkpoint?.Retain();
-        return new TelemetryBatch(Signal, bytes, request.Length, _facts)
+        copy.Checkpoint = Checkpoint;
+        if (Arrival == LedgerOutcome.Read) copy.Arrival = LedgerOutcome.Again;
+        return copy;
+    }
+
+    /// <summary>Creates a batch with another request and the same origin. It has no checkpoint.</summary>
+    internal TelemetryBatch CreateSibling(byte[] bytes, int length, in ExportFacts facts) =>
+        new(Signal, bytes, length, facts)
         {
-            Checkpoint = Checkpoint,
             Losses = Losses,
             Sender = Sender,
             Metadata = Metadata,
             Resume = Resume,
             SummedMetrics = SummedMetrics,
-            Arrival = Arrival == LedgerOutcome.Read ? LedgerOutcome.Again : Arrival,
+            Arrival = Arrival,
         };
-    }
 
     public void Dispose()
     {
         _opened = null;
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+        BufferPool.Return(_bytes);
         (_bytes, _length, _facts) = ([], 0, default);
         Checkpoint?.Release();
         Checkpoint = null;
@@ -132,10 +145,10 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
         _opened = null;
         var length = request.Settle(out var isChanged);
         if (!isChanged) return;
-        var bytes = ArrayPool<byte>.Shared.Rent(Math.Max(length, 1));
+        var bytes = BufferPool.Rent(Math.Max(length, 1));
         var written = request.Write(bytes);
         Debug.Assert(written == length, "a message is not as long as it said");
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+        BufferPool.Return(_bytes);
         (_bytes, _length) = (bytes, length);
         var isWhole = ExportRequest.TryInspect(Signal, bytes.AsSpan(0, length), out _facts, out var fault);
         Debug.Assert(isWhole, fault);

@@ -155,8 +155,9 @@ public sealed class NodeDelivery : IAsyncDisposable
     /// <summary>Whether sources wait because the destination has no endpoint.</summary>
     public bool IsHeld(string destination) => Find(destination)?.IsHeld ?? false;
 
-    /// <summary>Whether the destination recently had more tenants than <c>max_tenants</c> allows.</summary>
-    public bool HasTooManyTenants(string destination) => Find(destination)?.Tenants.IsFull ?? false;
+    /// <returns>The tenants of a destination, if it recently had more than it can admit.</returns>
+    internal DestinationTenants? FindFullTenants(string destination) =>
+        Find(destination)?.Tenants is { IsFull: true } tenants ? tenants : null;
 
     /// <summary>Loads the backlogs of earlier processes. Call it once, before the graph runs.</summary>
     public async Task StartAsync(CancellationToken cancel)
@@ -341,6 +342,7 @@ public sealed class NodeDelivery : IAsyncDisposable
             {
                 SideLanes = UsesBroker ? null : SideLanes,
             };
+            destination.KeepTenants(_lanes.ListAll().Where(lane => lane.Destination == id).Select(lane => lane.Tenant));
             _lanes.Configure(id, destination.Settings);
             _backpressure.Register(id, destination.Gate);
             return destination;

@@ -132,11 +132,84 @@ public sealed class ExportRequestTests
         var request = Logs(record, record, record, record, record);
         var each = FieldWriter.Bytes(record.CalculateSize());
 
-        Assert.Equal(2, ExportRequestSlice.CountWithin(request, 0, each * 2));
-        Assert.Equal(1, ExportRequestSlice.CountWithin(request, 4, each * 2));
-        Assert.Equal(1, ExportRequestSlice.CountWithin(request, 1, 10));
-        Assert.Equal(0, ExportRequestSlice.CountWithin(request, 5, 10));
+        Assert.Equal([2, 2, 1], Split(OtlpSignal.Logs, request, new(each * 2)).Select(part => part.Count));
+        Assert.Equal([1, 1, 1, 1, 1], Split(OtlpSignal.Logs, request, new(10)).Select(part => part.Count));
+        Assert.Equal(request, Assert.Single(Split(OtlpSignal.Logs, request, new(each * 5))).Request.ToArray());
     }
+
+    [Fact]
+    public void A_split_keeps_each_record_in_order_with_its_resource_and_scope() => Fuzz.Run(300, random =>
+    {
+        var signal = (OtlpSignal)random.Next(3);
+        var whole = Random(random, signal);
+
+        var parts = Split(signal, whole.ToByteArray(), new PartLimits(random.Next(1, 2000)));
+
+        Assert.Equal(
+            Describe(whole),
+            parts.SelectMany(part => Describe(whole.Descriptor.Parser.ParseFrom(part.Request.ToArray()))));
+        Assert.Equal(ItemsOf(whole), parts.Sum(part => part.Count));
+    });
+
+    [Fact]
+    public void Only_a_metric_above_its_limit_is_split_between_its_points()
+    {
+        var points = Enumerable.Range(1, 100).Select(number => new NumberPoint { AsInt = number });
+        var metric = new Metric { Name = "requests", Sum = new Sum { DataPoints = { points }, IsMonotonic = true } };
+        var request = new MetricsRequest
+        {
+            ResourceMetrics = { new ResourceMetrics { ScopeMetrics = { new ScopeMetrics { Metrics = { metric } } } } },
+        }.ToByteArray();
+
+        var parts = Split(OtlpSignal.Metrics, request, new PartLimits(110) { MetricBytesMax = 500 })
+            .ConvertAll(part => (Metric)RecordsOf(MetricsRequest.Parser.ParseFrom(part.Request)).Single());
+
+        Assert.Equal(10, parts.Count);
+        Assert.Equal(metric.Sum.DataPoints, parts.SelectMany(part => part.Sum.DataPoints));
+        Assert.All(parts, part => Assert.Equal(("requests", true), (part.Name, part.Sum.IsMonotonic)));
+        Assert.Single(Split(OtlpSignal.Metrics, request, new PartLimits(110) { MetricBytesMax = 5000 }));
+    }
+
+    [Fact]
+    public void A_large_resource_limits_the_records_of_a_part()
+    {
+        var request = LogsRequest.Parser.ParseFrom(Logs([.. Enumerable.Repeat(new LogRecord(), 100)]));
+        request.ResourceLogs[0].SchemaUrl = new string('x', 100_000);
+
+        var parts = Split(OtlpSignal.Logs, request.ToByteArray(), new(1 << 20) { ExpandedBytesMax = 1 << 20 });
+
+        Assert.Equal(Enumerable.Repeat(10, 10), parts.Select(part => part.Count));
+    }
+
+    [Fact]
+    public void The_heaviest_record_does_not_depend_on_the_number_of_records()
+    {
+        var heavy = new LogRecord { Attributes = { Enumerable.Repeat(new KeyValue { Key = "k" }, 1000) } };
+        long Measure(params LogRecord[] all) => ExportSplitter.MeasureHeaviestRecord(OtlpSignal.Logs, Logs(all));
+
+        Assert.Equal(Measure(heavy), Measure(heavy, new LogRecord(), heavy));
+        Assert.True(Measure(heavy) > 100 * Measure(new LogRecord()));
+    }
+
+    private static List<TelemetryBatch> Split(OtlpSignal signal, byte[] request, PartLimits limits)
+    {
+        Assert.True(ExportRequest.TryInspect(signal, request, out var facts, out _));
+        var splitter = new ExportSplitter(new TelemetryBatch(signal, request, request.Length, facts), limits);
+        var parts = new List<TelemetryBatch>();
+        while (splitter.HasRest) parts.Add(splitter.Take());
+        return parts;
+    }
+
+    /// <summary>Lists each record with everything that its resource and scope say about it.</summary>
+    private static IEnumerable<string> Describe(IMessage request) => request switch
+    {
+        LogsRequest logs => logs.ResourceLogs.SelectMany(owner => owner.ScopeLogs.SelectMany(scope => scope.LogRecords
+            .Select(record => $"{owner.Resource} {owner.SchemaUrl} {scope.Scope} {scope.SchemaUrl} {record}"))),
+        MetricsRequest metrics => metrics.ResourceMetrics.SelectMany(owner => owner.ScopeMetrics.SelectMany(scope =>
+            scope.Metrics.Select(record => $"{owner.Resource} {owner.SchemaUrl} {scope.Scope} {record}"))),
+        _ => ((TracesRequest)request).ResourceSpans.SelectMany(owner => owner.ScopeSpans.SelectMany(scope =>
+            scope.Spans.Select(record => $"{owner.Resource} {owner.SchemaUrl} {scope.Scope} {record}"))),
+    };
 
     private static byte[] Logs(params LogRecord[] records) => new LogsRequest
     {

@@ -43,6 +43,9 @@ internal sealed class NodeProcess(
 {
     private const string Part = "node";
 
+    /// <summary>A listener whose address does not resolve in this time no longer delays readiness.</summary>
+    private static readonly TimeSpan ListenersWaitMax = TimeSpan.FromSeconds(10);
+
     private readonly TimeProvider _time = TimeProvider.System;
     private readonly MetricRegistry _metrics = new();
     private readonly LabelSets _labels = new();
@@ -231,6 +234,9 @@ internal sealed class NodeProcess(
         using var localToken = LocalTokenFile.Create(server.Address, access, log);
         AdminListener.PublishInContainer(server.Address);
         using var serviceToken = _manager.IsPresent ? ServiceToken.Publish(access.LocalToken) : null;
+        _unready = "the listeners are not open yet";
+        await node.Graph.WaitForListenersAsync(stop).WaitAsync(ListenersWaitMax, _time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _unready = "";
         _manager.PublishAddress(server.Address);
         _manager.Ready();

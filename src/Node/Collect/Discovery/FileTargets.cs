@@ -49,6 +49,7 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(10);
 
     private readonly PathWatch _watch;
+    private readonly Dictionary<string, TargetGroupCache> _groups = new(StringComparer.Ordinal); // by file
     private bool _hasProblem;
     private Dictionary<string, IReadOnlyList<IReadOnlyDictionary<string, string>>> _known =
         new(StringComparer.Ordinal);
@@ -91,6 +92,7 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         }
 
         _known = found;
+        foreach (var gone in _groups.Keys.Except(files).ToList()) _groups.Remove(gone);
         Publish(new DiscoveredTargets([.. found.Values.SelectMany(targets => targets)]));
         _hasProblem = problem.Length > 0;
         if (_hasProblem) throw new ComponentException(problem);
@@ -98,11 +100,12 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         else Host.Report(HealthState.Healthy, $"watching {found.Count} files");
     }
 
-    private static IReadOnlyList<IReadOnlyDictionary<string, string>> Read(SourceFile file, out string warning)
+    private IReadOnlyList<IReadOnlyDictionary<string, string>> Read(SourceFile file, out string warning)
     {
         var isYaml = !file.Name.EndsWith(".json", StringComparison.OrdinalIgnoreCase);
         var extra = ("__meta_filepath", file.Name);
-        if (!TargetGroups.TryRead(file.Text, isYaml, extra, out var targets, out var problem, out warning))
+        if (!_groups.TryGetValue(file.Name, out var cache)) _groups[file.Name] = cache = new TargetGroupCache();
+        if (!TargetGroups.TryRead(file.Text, isYaml, extra, out var targets, out var problem, out warning, cache))
             throw new ComponentException($"{file.Name}: {file.Damage ?? problem}");
         if (file.Damage is not { } damage) return targets;
         // Invalid bytes are an error only in a label. In a comment they do no harm.

@@ -1,8 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using Weir.Protocol.Collections;
 
 namespace Weir.Node.Collect.Sources;
 
-/// <summary>A cache with byte strings as keys. It is cleared when it is full. Not thread-safe.</summary>
+/// <summary>A cache with byte strings as keys. It evicts a part when it is full. Not thread-safe.</summary>
 internal sealed class ByteCache<T>
 {
     private readonly int _countMax;
@@ -26,7 +27,7 @@ internal sealed class ByteCache<T>
     public T Keep(ReadOnlySpan<byte> key, T value)
     {
         if (key.Length > _keyBytesMax) return value;
-        if (_known.Count >= _countMax) _known.Clear();
+        _known.MakeRoom(_countMax);
         _known.Add(key.ToArray(), value);
         return value;
     }

@@ -80,6 +80,8 @@ internal sealed record ListenAddress(string Host, int Port)
         {
             if (address.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
             socket.Bind(address);
+            // The kernel queues connections from now on, so the port is open before its listener accepts them.
+            if (type == SocketType.Stream) socket.Listen();
             return socket;
         }
         catch (SocketException)

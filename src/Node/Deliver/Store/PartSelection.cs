@@ -1,5 +1,6 @@
 using Weir.Node.Deliver.Store.Parts;
 using Weir.Node.Deliver.Store.Search;
+using Weir.Protocol.Collections;
 using Weir.Routing.Expressions.Filters;
 
 namespace Weir.Node.Deliver.Store;
@@ -77,7 +78,7 @@ internal sealed class PartSelection : IDisposable
     public bool Has(StreamRow stream)
     {
         if (_isSelected.TryGetValue(stream.Key, out var isSelected)) return isSelected;
-        if (_isSelected.Count >= DecisionsMax) _isSelected.Clear();
+        _isSelected.MakeRoom(DecisionsMax);
         return _isSelected[stream.Key] = _filter.Selects(stream.Labels);
     }
 

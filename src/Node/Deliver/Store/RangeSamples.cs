@@ -68,44 +68,39 @@ internal sealed class RangeSamples(
     private void AddSeries(ReadOnlySpan<Sample> samples, ArraySegment<double> values, SeriesJoin join)
     {
         var found = Array.BinarySearch(_ends, samples[0].At);
+        var window = new SlidingWindow(values);
+        var quantiles = query.Function == "quantile_over_time" ? new SlidingQuantile(values) : null;
         var first = 0;
         var end = 0;
         for (var step = found < 0 ? ~found : found; step < _ends.Length && first < samples.Length; step++)
         {
             while (end < samples.Length && samples[end].At <= _ends[step]) end++;
             while (first < end && samples[first].At <= _ends[step] - _range) first++;
-            if (end > first) join.Add(step, Evaluate(values[first..end]));
+            if (end == first) continue;
+            join.Add(step, query.Function switch
+            {
+                "first_over_time" => values[first],
+                "last_over_time" => values[end - 1],
+                _ => quantiles?.MoveTo(first, end, query.Quantile) ?? Evaluate(window.MoveTo(first, end)),
+            });
         }
     }
 
-    private double Evaluate(ArraySegment<double> values) => query.Function switch
+    private double Evaluate(in RangeSummary range) => query.Function switch
     {
-        "rate" => values.Sum() / query.Range.TotalSeconds,
-        "sum_over_time" => values.Sum(),
-        "avg_over_time" => values.Average(),
-        "min_over_time" => values.Min(),
-        "max_over_time" => values.Max(),
-        "first_over_time" => values[0],
-        "last_over_time" => values[^1],
-        "stdvar_over_time" => Variance(values),
-        "stddev_over_time" => Math.Sqrt(Variance(values)),
-        _ => Quantile([.. values.Order()], query.Quantile),
+        "rate" => range.Sum / query.Range.TotalSeconds,
+        "sum_over_time" => range.Sum,
+        "avg_over_time" => range.Sum / range.Count,
+        "min_over_time" => range.Min,
+        "max_over_time" => range.Max,
+        "stdvar_over_time" => range.Squares / range.Count,
+        _ => Math.Sqrt(range.Squares / range.Count),
     };
 
     public static double Variance(IReadOnlyCollection<double> values)
     {
         var mean = values.Average();
         return values.Average(value => (value - mean) * (value - mean));
-    }
-
-    /// <summary>Computes a quantile by interpolating between the two nearest values, as Prometheus does.</summary>
-    private static double Quantile(double[] sorted, double quantile)
-    {
-        if (quantile is < 0 or > 1) return quantile < 0 ? double.NegativeInfinity : double.PositiveInfinity;
-        var rank = quantile * (sorted.Length - 1);
-        var below = (int)rank;
-        var above = Math.Min(below + 1, sorted.Length - 1);
-        return sorted[below] + (sorted[above] - sorted[below]) * (rank - below);
     }
 
     /// <param name="Series">The hash of the series' labels. Loki also distinguishes series by a hash.</param>

@@ -23,6 +23,9 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
     /// <summary>The memory limit for all concurrent pushes. A push that is the only one may exceed it.</summary>
     private const long PushesMax = 128 * 1024 * 1024;
 
+    /// <summary>How often a push is in memory beside its body: decoded, compressed, and as a row.</summary>
+    private const int DecodedCopies = 3;
+
     /// <summary>The length limit of a tenant's name, as in Loki.</summary>
     private const int TenantLengthMax = 150;
 
@@ -81,10 +84,11 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         {
             var tenant = TenantOf(context);
             if (!IsTenant(tenant)) throw new PushException("X-Scope-OrgID is not a valid tenant");
-            using var share = _budget.Open();
+            using var share = _budget.Open(BodyMax);
             var body = await PushReader.ReadAsync(context, BodyMax, share, context.RequestAborted);
             var isJson = context.Request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
                 ?? false;
+            share.Add((long)DecodedCopies * (isJson ? body.Length : PushDecoder.UnpackedLength(body.Span)));
             var push = isJson ? _decoder.DecodeJson(body.Span) : _decoder.DecodeProtobuf(body);
             if (push.Entries > 0) _tails.Publish(tenant, store.Add(tenant, push), push);
             context.Response.Headers[PushAnswer.AllStreamsHeader] = "1";
@@ -94,6 +98,10 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         catch (PushException refused)
         {
             await LokiAnswer.RefuseAsync(context, refused.Message);
+        }
+        catch (PushTooLargeException refused)
+        {
+            await AdminServer.TextAsync(context, StatusCodes.Status413PayloadTooLarge, refused.Message);
         }
         catch (PushesBusyException busy)
         {

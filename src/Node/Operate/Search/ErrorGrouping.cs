@@ -3,6 +3,7 @@ using Weir.Node.Deliver.Store.Search;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
@@ -351,7 +352,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
     private ServiceScope? FindScope(ErrorEntry error)
     {
         if (_scopes.TryGetValue(error.Stream, out var known)) return known;
-        if (_scopes.Count >= CountedMax) _scopes.Clear();
+        _scopes.MakeRoom(CountedMax);
         return _scopes[error.Stream] = ServiceScope.Find(error.Service, error.Stream);
     }
 
@@ -359,7 +360,7 @@ internal sealed class ErrorGrouping(LineQuery query, GroupErrors request)
     {
         var key = (error.Stream, TableHash.Of(PodLabels.GetPod(error.Metadata), 0));
         if (_displayNames.TryGetValue(key, out var known)) return known;
-        if (_displayNames.Count >= CountedMax) _displayNames.Clear();
+        _displayNames.MakeRoom(CountedMax);
         var workload = ServiceIdentity.FindWorkload(error.Stream, PodLabels.GetPod(error.Stream, error.Metadata));
         return _displayNames[key] = workload ?? error.Service;
     }

@@ -37,6 +37,8 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
             "getLogContext", "Get the lines around a line", typeof(LinesAnswer),
             ApiParameter.Text("stream", "The labels of the line.") with { IsRequired = true },
             ApiParameter.Text("at", "The timestamp of the line.") with { IsRequired = true },
+            ApiParameter.Text("through", "The timestamp of a later line. The lines up to it are included."),
+            ApiParameter.Integer("limit", "The most lines from at to through.", 1, SearchLimits.LinesMax),
             ApiParameter.Integer("lines", "The lines or entries on each side.", 1, SearchLimits.ContextMax),
             ApiParameter.Flag("entries", "Return whole entries."), ApiParameter.Node, ApiParameter.Tenant));
     }
@@ -99,7 +101,8 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
     }
 
     /// <summary>Returns the lines of a source before, at and after a timestamp, oldest first. With <c>entries</c>, it
-    /// returns whole entries.</summary>
+    /// returns whole entries. With <c>through</c>, it does so for a period. If the period has more lines than the
+    /// limit, the answer ends there, and its <see cref="LinesAnswer.LastMatch"/> says so.</summary>
     private static async Task<LinesAnswer> FindAroundAsync(
         SearchParameters asked, FleetSearch fleet, CancellationToken cancel)
     {
@@ -113,8 +116,11 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
             ReadsEntries = readsEntries,
         }, cancel);
         var before = await ReadAsync(0, at, lines);
-        var same = await ReadAsync(at, at + 1, SearchLimits.LinesMax);
-        var after = await ReadAsync(at + 1, long.MaxValue, lines);
+        var through = Math.Max(at, asked.ReadTime("through") ?? at);
+        var limit = asked.ReadNumber("limit", SearchLimits.LinesMax);
+        var same = await ReadAsync(at, through + 1, limit);
+        var isCut = through > at && same.HasMore;
+        var after = isCut ? same with { Lines = [] } : await ReadAsync(through + 1, long.MaxValue, lines);
         string[] missing = [.. before.Searched.Missing.Union(same.Searched.Missing).Union(after.Searched.Missing)];
         var entries = Enumerable.Reverse(before.GroupEntries())
             .Concat(same.GroupEntries()).Concat(after.GroupEntries());
@@ -126,7 +132,8 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
 
         return new LinesAnswer(
             [.. entries.SelectMany(entry => entry)], before.HasMore || after.HasMore,
-            same.Searched with { Missing = missing });
+            same.Searched with { Missing = missing },
+            LastMatch: isCut ? (same.Lines is [.., var last] ? last.Timestamp : asked["at"]) : null);
     }
 
     /// <summary>Returns the selector for all lines of a stream's source, across all levels and both stdout and

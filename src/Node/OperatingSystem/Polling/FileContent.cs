@@ -23,8 +23,8 @@ internal static class FileContent
     /// <exception cref="ComponentException">The stream is longer than <see cref="BytesMax"/>.</exception>
     public static async ValueTask<byte[]> ReadAsync(string name, Stream stream, CancellationToken cancel)
     {
-        using var content = new MemoryStream();
-        var buffer = new byte[16 * 1024];
+        using var content = new MemoryStream(stream.CanSeek ? (int)Math.Min(stream.Length, BytesMax) : 0);
+        var buffer = new byte[64 * 1024];
         int read;
         while ((read = await stream.ReadAsync(buffer, cancel)) > 0)
         {
@@ -32,7 +32,7 @@ internal static class FileContent
             if (content.Length > BytesMax) throw new ComponentException($"{name} has more than {BytesMax} bytes");
         }
 
-        return content.ToArray();
+        return content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
     }
 
     private static async ValueTask<byte[]> ReadBytesAsync(string path, CancellationToken cancel)

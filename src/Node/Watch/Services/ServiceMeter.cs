@@ -1,5 +1,6 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Entries;
 using Weir.Routing.Expressions.Filters;
@@ -171,7 +172,7 @@ internal sealed class ServiceMeter(TimeProvider time)
     private KnownStream GetOrAdd(string destination, string tenant, LabelSet labels)
     {
         if (_streams.TryGetValue((destination, tenant, labels.Hash), out var known)) return known;
-        if (_streams.Count >= CachedStreamsMax) _streams.Clear();
+        _streams.MakeRoom(CachedStreamsMax);
         var key = CreateKey(destination, tenant, labels);
         if (!_volumes.TryGetValue(key, out var volume))
         {

@@ -1,6 +1,7 @@
 using Weir.Node.Deliver.Store;
 using Weir.Node.Deliver.Store.Parts;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
 using Weir.Routing.Expressions.Filters;
@@ -161,7 +162,7 @@ internal sealed class StoredVolumes(LogStore store, TimeProvider time)
         private Tally? FindTally(StreamRow stream)
         {
             if (_streams.TryGetValue(stream, out var tally)) return tally;
-            if (_streams.Count >= CachedStreamsMax) _streams.Clear();
+            _streams.MakeRoom(CachedStreamsMax);
             var service = TenantService.Read(stream);
             if (!Tallies.TryGetValue(service, out tally) && Tallies.Count < ServiceLimits.PartsMax)
                 tally = Tallies[service] = new Tally();

@@ -24,6 +24,12 @@ internal static class OfferLimits
     /// <summary>A call ends when the other side makes no progress for this long.</summary>
     public static readonly TimeSpan TurnMax = TimeSpan.FromSeconds(8);
 
+    /// <summary>Up to this size of its lines, an offer costs a writer hardly more than an empty one.</summary>
+    public const int SmallLineBytesMax = 64 * 1024;
+
+    /// <summary>The longest that a lane waits between two small offers at a busy writer's request.</summary>
+    public static readonly TimeSpan GapMax = TimeSpan.FromSeconds(3);
+
     /// <summary>How long a writer keeps a call open for a lane's next offer. A host reuses the call for half as long,
     /// which covers a lane that offers every 15 s.</summary>
     public static readonly TimeSpan KeptCallIdleMax = TimeSpan.FromSeconds(32);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
@@ -52,6 +53,7 @@ internal sealed class HostLink(
     private readonly Signal _retryNow = new();
     private Outbox? _outbox;
     private NodeMessage? _goodbye; // the latest goodbye; ConfirmGoodbyeAsync replaces the first
+    private bool _isAnswered; // the writer has sent its directory on the current link
     private volatile bool _isRunning;
     private volatile bool _hasSentGoodbye; // the final goodbye, with the backlog, is queued
     private LinkMessage? _state; // this host's newest state, whether or not it was sent
@@ -125,7 +127,7 @@ internal sealed class HostLink(
         {
             if (_goodbye is null || !_isRunning) return;
             _goodbye = new NodeMessage(_goodbye) { Goodbye = goodbye };
-            if (_trouble is null) PostGoodbye(isNewLink: false);
+            if (_isAnswered) PostGoodbye(isNewLink: false);
         }
 
         using var late = new CancellationTokenSource(ConfirmedWithin, time);
@@ -151,7 +153,7 @@ internal sealed class HostLink(
         lock (_gate) _outbox?.TryPost(hello);
     }
 
-    /// <summary>Keeps a link to some writer until it is cancelled.</summary>
+    /// <summary>Keeps a link to a writer until it is cancelled, preferably to the one that gets the offers.</summary>
     public async Task RunAsync(IHostLinkEvents host, CancellationToken cancel)
     {
         _isRunning = true;
@@ -160,7 +162,11 @@ internal sealed class HostLink(
             var address = addresses.Choose() ?? throw new InvalidOperationException("a token names a writer");
             try
             {
-                await AttendAsync(address, host, cancel);
+                while (true)
+                {
+                    address = await AttendAsync(address, host, cancel);
+                    await ForgetPeersAsync(cancel);
+                }
             }
             catch (CallException failure)
             {
@@ -182,7 +188,9 @@ internal sealed class HostLink(
     private static LinkMessage CreateHello(IHostLinkEvents host) =>
         new() { Hello = new Hello { Protocol = OfferLimits.Protocol, OwnEndpoints = { host.OwnEndpoints } } };
 
-    private async Task AttendAsync(string address, IHostLinkEvents host, CancellationToken cancel)
+    /// <returns>The address to which the link moves. The host is connected to it already, so the new link is there
+    /// after one round trip, long before the writers would miss the host.</returns>
+    private async Task<string> AttendAsync(string address, IHostLinkEvents host, CancellationToken cancel)
     {
         using var call = calls.Attend(address);
         var outbox = new Outbox(OutboxBytesMax);
@@ -198,7 +206,17 @@ internal sealed class HostLink(
             _ = lost.CancelAsync();
         }
 
+        var placement = new LinkPlacement(address, time);
+        string? next = null;
+        void Follow(string owner)
+        {
+            if (!placement.NoteDelivery(owner) || _goodbye is not null) return;
+            next = owner;
+            _ = lost.CancelAsync();
+        }
+
         addresses.Failed += End;
+        addresses.Delivered += Follow;
         var hello = CreateHello(host);
         outbox.TryPost(hello);
         lock (_gate) _outbox = outbox;
@@ -211,16 +229,19 @@ internal sealed class HostLink(
                 lost.CancelAfter(Timeout.InfiniteTimeSpan);
                 return TakeAsync(message, address, host, stop);
             }, lost.Token);
+            throw new UnreachableException("a link ends only with an exception");
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
+            if (next is not null) return next;
             if (!isEnded) call.NoteTimeout();
             throw new CallException("no response");
         }
         finally
         {
             addresses.Failed -= End;
-            lock (_gate) _outbox = null;
+            addresses.Delivered -= Follow;
+            lock (_gate) (_outbox, _isAnswered) = (null, false);
             _ended.Set();
         }
     }
@@ -236,10 +257,11 @@ internal sealed class HostLink(
                 break;
             case LinkMessage.BodyOneofCase.Directory:
                 addresses.NoteWorking(address);
-                host.TakeDirectory(message.Directory, address, isNewLink: Trouble is not null);
+                host.TakeDirectory(message.Directory, address, isNewLink: !_isAnswered);
                 lock (_gate)
                 {
-                    if (_trouble is not null) PostGoodbye(isNewLink: true);
+                    if (!_isAnswered) PostGoodbye(isNewLink: true);
+                    _isAnswered = true;
                     _trouble = null;
                     _news.Gap = TimeSpan.FromMilliseconds(message.Directory.ReportGapMs);
                 }

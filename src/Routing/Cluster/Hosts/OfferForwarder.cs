@@ -40,6 +40,7 @@ internal sealed class OfferForwarder : LaneRunner
     private readonly LateLineRule _late;
     private string? _owner; // the address of the writer that owns the lane
     private TimeSpan _delay; // the pause before the next attempt
+    private TimeSpan _gap; // the pause before new fragments are taken, which a busy writer has asked for
     private int _proposalBytes; // reserved in Uplink.Proposals until the writer answers
     private volatile bool _mayBePaused = true; // assumed until a writer reports that the lane is not paused
     private volatile bool _isSplit; // the writer needs several requests for the current attempt
@@ -147,6 +148,8 @@ internal sealed class OfferForwarder : LaneRunner
             if (InFlight.Count == 0)
             {
                 Progress.Waiting();
+                if (_gap > TimeSpan.Zero) await Task.Delay(_gap, _time, cancel);
+                _gap = TimeSpan.Zero;
                 await TakeAsync(cancel);
                 _offer.Begin(wasOffered: IsInDoubt);
             }
@@ -206,7 +209,9 @@ internal sealed class OfferForwarder : LaneRunner
         {
             case WriterMessage.BodyOneofCase.Outcome:
                 if (!message.IsRelayed) _owner = address;
+                _route.Addresses.NoteDelivered(address);
                 NextTake = GetTakeLimit(message, proposal);
+                _gap = ChooseGap(message);
                 return Settle(message.Outcome, proposal.Fragments.Count);
             case WriterMessage.BodyOneofCase.MovedTo when message.MovedTo.Length > 0:
                 _owner = message.MovedTo;
@@ -251,6 +256,15 @@ internal sealed class OfferForwarder : LaneRunner
         }
 
         return TimeSpan.Zero;
+    }
+
+    /// <summary>A lane that is catching up does not wait, even if its offers are small.</summary>
+    private TimeSpan ChooseGap(WriterMessage message)
+    {
+        var gap = TimeSpan.FromMilliseconds(Math.Min(message.OfferGapMs, OfferLimits.GapMax.TotalMilliseconds));
+        if (gap <= TimeSpan.Zero || InFlight.Count == 0) return TimeSpan.Zero;
+        var isCurrent = _time.GetUtcNow() - InFlight[^1].StoredAt < 2 * OfferLimits.GapMax;
+        return isCurrent ? gap : TimeSpan.Zero;
     }
 
     private TimeSpan ScheduleRetry(Fault trouble)

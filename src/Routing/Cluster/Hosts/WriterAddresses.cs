@@ -28,6 +28,9 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
     /// <summary>Raised outside the lock when an address has failed.</summary>
     public event Action<string>? Failed;
 
+    /// <summary>Raised when the writer at an address has completed an offer.</summary>
+    public event Action<string>? Delivered;
+
     /// <summary>How often any address has failed since the start.</summary>
     public long FailureCount => Interlocked.Read(ref _failureCount);
 
@@ -93,6 +96,8 @@ internal sealed class WriterAddresses(TimeProvider time, Random random)
             _lastGood = address;
         }
     }
+
+    public void NoteDelivered(string address) => Delivered?.Invoke(address);
 
     public void NoteFailure(string address)
     {

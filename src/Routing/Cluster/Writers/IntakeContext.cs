@@ -11,6 +11,8 @@ internal sealed record IntakeContext(NodeEvents Events, TimeProvider Time, Rando
 {
     public WriterBudget Budget { get; init; } = new(WriterLimits.BudgetBytes);
 
+    public OfferPace Pace { get; } = new(Time);
+
     /// <summary>A random id that distinguishes this run of the writer from all others.</summary>
     public ulong Incarnation { get; } = (ulong)Random.NextInt64() | 1;
 }

@@ -179,7 +179,7 @@ internal sealed class OfferCall(
             return new WriterMessage
             {
                 Outcome = await offer.Ended, HasRoom = slot.HasRoom, Progress = offer.Progress.TakeChanges(),
-                CatchUpBytes = slot.CatchUpBytes,
+                CatchUpBytes = slot.CatchUpBytes, OfferGapMs = ChooseGapMs(proposal),
             };
         }
         finally
@@ -294,6 +294,12 @@ internal sealed class OfferCall(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         cancel.ThrowIfCancellationRequested();
         return work.IsCompleted;
+    }
+
+    private int ChooseGapMs(Proposal proposal)
+    {
+        var lineBytes = proposal.Fragments.Sum(fragment => (long)fragment.Contents.LineBytes);
+        return lineBytes > OfferLimits.SmallLineBytesMax ? 0 : (int)_context.Pace.CountOffer().TotalMilliseconds;
     }
 
     private static TimeSpan GetPushTimeout(EndpointSettings endpoint)

@@ -12,6 +12,7 @@ public static class OptionEquality
     {
         if (ReferenceEquals(left, right)) return true;
         if (left is null || right is null) return false;
+        if (left is string text) return text.Equals(right);
         if (left is Value leftValue && right is Value rightValue) return ValueEquality.AreEqual(leftValue, rightValue);
         if (left is IDictionary leftMap && right is IDictionary rightMap) return AreEqual(leftMap, rightMap);
         if (left is IList leftList && right is IList rightList) return AreEqual(leftList, rightList);

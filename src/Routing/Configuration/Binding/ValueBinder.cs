@@ -20,6 +20,8 @@ internal sealed class ValueBinder(DiagnosticBag diagnostics)
     /// <returns>False if the value cannot be converted. The error has been reported.</returns>
     public bool TryBind(Value value, Type type, ExpressionSyntax syntax, out object? result)
     {
+        if (value is ObjectValue { Labels: { } labels } && type == typeof(IReadOnlyDictionary<string, string>))
+            return Done(labels, out result);
         var inner = Nullable.GetUnderlyingType(type);
         if (value is NullValue) return BindNull(type, inner, out result);
         type = inner ?? type;

@@ -165,7 +165,7 @@ public sealed class Evaluator(IScope scope, DiagnosticBag diagnostics)
     {
         UnknownValue => true,
         ArrayValue array => array.Elements.Any(IsUnknown),
-        ObjectValue fields => fields.Fields.Any(field => IsUnknown(field.Value)),
+        ObjectValue { Labels: null } fields => fields.Fields.Any(field => IsUnknown(field.Value)),
         _ => false,
     };
 

@@ -36,10 +36,16 @@ internal static class EncodingFunctions
     /// <param name="asText">Whether numeric field values are kept as written, as strings.</param>
     public static Value ParseJson(string text, int argument, bool asText = false)
     {
+        using var document = ParseDocument(text, argument);
+        return ToValue(document.RootElement, asText);
+    }
+
+    /// <exception cref="FunctionException">The text is not valid JSON.</exception>
+    public static JsonDocument ParseDocument(string text, int argument)
+    {
         try
         {
-            using var document = JsonDocument.Parse(text, Strict);
-            return ToValue(document.RootElement, asText);
+            return JsonDocument.Parse(text, Strict);
         }
         catch (JsonException wrong)
         {
@@ -51,7 +57,7 @@ internal static class EncodingFunctions
     private static FunctionValue OfText(string name, Func<string, string> call) =>
         StandardLibrary.Function(name, 1, 1, arguments => new StringValue(call(Arguments.Text(arguments, 0))));
 
-    private static Value ToValue(JsonElement element, bool asText) => element.ValueKind switch
+    public static Value ToValue(JsonElement element, bool asText) => element.ValueKind switch
     {
         JsonValueKind.Object => new ObjectValue(element.EnumerateObject()
             .Select(field => KeyValuePair.Create(field.Name, asText && field.Value.ValueKind == JsonValueKind.Number

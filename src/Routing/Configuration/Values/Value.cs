@@ -115,12 +115,14 @@ public sealed class ArrayValue(IReadOnlyList<Value> elements) : Value
 /// <summary>Named values, in order of their first appearance.</summary>
 public sealed class ObjectValue : Value
 {
-    private readonly Dictionary<string, Value> _byName = new(StringComparer.Ordinal);
-    private readonly List<string> _names = [];
+    private readonly Dictionary<string, Value>? _byName; // null if the object wraps Labels
+    private List<string>? _names;
 
     /// <param name="fields">The fields. Of two with the same name, the last one wins.</param>
     public ObjectValue(IEnumerable<KeyValuePair<string, Value>> fields)
     {
+        _byName = new Dictionary<string, Value>(StringComparer.Ordinal);
+        _names = [];
         foreach (var (name, value) in fields)
         {
             if (!_byName.ContainsKey(name)) _names.Add(name);
@@ -128,18 +130,34 @@ public sealed class ObjectValue : Value
         }
     }
 
+    /// <summary>Wraps a map of strings without copying it. Thousands of targets pass from one component to the next
+    /// this way.</summary>
+    /// <param name="labels">Must never change.</param>
+    internal ObjectValue(Dictionary<string, string> labels) => Labels = labels;
+
     /// <inheritdoc/>
     public override ValueKind Kind => ValueKind.Object;
 
     /// <summary>The names, in order.</summary>
-    public IReadOnlyList<string> Names => _names;
+    public IReadOnlyList<string> Names => _names ??= [.. Labels!.Keys];
 
     /// <summary>The fields, in order.</summary>
-    public IEnumerable<KeyValuePair<string, Value>> Fields =>
-        _names.Select(name => KeyValuePair.Create(name, _byName[name]));
+    public IEnumerable<KeyValuePair<string, Value>> Fields => _byName is null
+        ? Labels!.Select(label => KeyValuePair.Create(label.Key, Wrap(label.Value)))
+        : Names.Select(name => KeyValuePair.Create(name, _byName[name]));
+
+    /// <summary>The wrapped map, or null if the object has fields of its own.</summary>
+    internal Dictionary<string, string>? Labels { get; }
 
     /// <returns>False when there is no such field.</returns>
-    public bool TryGet(string name, [NotNullWhen(true)] out Value? value) => _byName.TryGetValue(name, out value);
+    public bool TryGet(string name, [NotNullWhen(true)] out Value? value)
+    {
+        if (_byName is not null) return _byName.TryGetValue(name, out value);
+        value = Labels!.TryGetValue(name, out var text) ? Wrap(text) : null;
+        return value is not null;
+    }
+
+    private static Value Wrap(string? text) => text is null ? NullValue.Instance : new StringValue(text);
 }
 
 /// <summary>A function of the configuration language.</summary>

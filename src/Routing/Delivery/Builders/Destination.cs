@@ -10,6 +10,7 @@ using Weir.Routing.Delivery.Series;
 using Weir.Routing.Delivery.Storms;
 using Weir.Routing.Delivery.Tailing;
 using Weir.Routing.Foundation.Loops;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
@@ -87,7 +88,9 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         }
     }
 
-    public DestinationTenants Tenants { get; } = new();
+    public DestinationTenants Tenants { get; } = new(context.Events.Memory.Room);
+
+    public HeapRoom Room => context.Events.Memory.Room;
 
     /// <summary>Metrics that only exist for samples.</summary>
     public SampleMetrics SampleMetrics => _sampleMetrics ?? LazyInitializer.EnsureInitialized(
@@ -292,6 +295,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
         }
 
         backlogs.Unregister(id);
+        Tenants.Release();
         Wait.Note(hasEndpoint: false); // sources that wait for an endpoint get an exception
         foreach (var builder in builders)
         {
@@ -307,7 +311,7 @@ internal sealed class Destination(string id, LabelSets labels, DeliveryContext c
     /// <summary>Counts entries whose tenant was not admitted, because the destination already has
     /// <see cref="DestinationSettings.TenantsMax"/> tenants.</summary>
     public void TenantsRefused(int entries) =>
-        context.LaneEvents.TenantsRefused(id, Settings.TenantsMax, entries);
+        context.LaneEvents.TenantsRefused(id, Tenants.ReachedLimit?.Value ?? Settings.TenantsMax, entries);
 
     /// <summary>Counts in the ledger the entries of a batch that is passed to a builder.</summary>
     public void CountArrived(IBatch batch, string tenant, int entries, long bytes) =>

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Threading.Channels;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
@@ -34,7 +33,6 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
             }
 
             await destination.Barrier.PassAsync(batch.Checkpoint, cancel);
-            if (batch.Signal == OtlpSignal.Logs && destination.Taps.Open is { } taps) Show(taps, batch, tenant);
             var key = new BuilderKey(new FragmentKey(destination.Id, tenant, 0), ((IBatch)batch).Source);
             await destination.AwaitRoomAsync(batch, key.Lanes, cancel);
             var settings = destination.Settings;
@@ -63,9 +61,9 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         var settings = destination.Settings;
         if (settings.Passed?.Of(batch.Metadata) is not [_, ..] tenant) return "";
         var isValid = PassedValue.IsValid(tenant);
-        if (isValid && destination.Tenants.TryUse(tenant, settings.TenantsMax)) return tenant;
+        if (isValid && destination.Tenants.TryUse(tenant, settings)) return tenant;
         batch.Metadata!.Refuse(isValid
-            ? $"{settings.Passed} already has {settings.TenantsMax} other values: use one of them"
+            ? $"{settings.Passed} already has {destination.Tenants.Count} other values: use one of them"
             : $"{settings.Passed} must have at most {PassedValue.LengthMax} printable ASCII characters");
         destination.Drop(batch, "", DropReason.TenantRefused, batch.Count, batch.Request.Length, hasArrived: false);
         return null;
@@ -91,12 +89,22 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
     private async ValueTask PostAllAsync(
         TelemetryBatch batch, TelemetryBatch records, BuilderKey key, CancellationToken cancel)
     {
-        for (var next = 0; TryTake(records, ref next) is { } part;)
+        if (records.Count == 0) return;
+        // Nearly every request fits into one fragment.
+        var parts = records.Request.Length > BuilderBehavior.FragmentBytesMax
+            ? new ExportSplitter(records, new PartLimits(BuilderBehavior.FragmentBytesMax)) : null;
+        do
         {
+            var taken = parts?.Take() ?? records;
+            if (taken.Count == 0) continue; // metrics without points
+            if (taken.Signal == OtlpSignal.Logs && destination.Taps.Open is { } taps)
+                Show(taps, taken, key.Fragments.Tenant);
+            var part = Encode(taken);
             batch.Checkpoint?.Retain();
             (part.Checkpoint, part.Losses, part.Arrival) = (batch.Checkpoint, batch.Losses, batch.Arrival);
             await PostAsync(part, key, cancel);
         }
+        while (parts is { HasRest: true });
     }
 
     /// <summary>Passes log records to live tails, as lines with the labels that <c>otelcol.exporter.loki</c> would give
@@ -108,32 +116,14 @@ internal sealed class TelemetryInlet(Destination destination) : ITelemetryInlet
         LineTaps.Show(taps, lines, destination.Id, new int[lines.Count], _ => tenant);
     }
 
-    /// <summary>Takes as many records as fit into one fragment, starting at <paramref name="next"/>. That is nearly
-    /// always the whole request.</summary>
-    /// <returns>Null when none is left.</returns>
-    private static EncodedPart? TryTake(TelemetryBatch batch, ref int next)
+    /// <summary>Moves the bytes of a request into a part for a builder.</summary>
+    private static EncodedPart Encode(TelemetryBatch records)
     {
-        var facts = batch.Facts;
-        if (facts.Items == 0) return null;
-        var request = batch.Request;
-        if (request.Length <= BuilderBehavior.FragmentBytesMax)
-        {
-            if (next++ > 0) return null;
-            var length = request.Length;
-            return PartOf(batch.Detach(), length, facts);
-        }
-
-        var count = ExportRequestSlice.CountWithin(request, next, BuilderBehavior.FragmentBytesMax);
-        if (count == 0) return null;
-        var part = ArrayPool<byte>.Shared.Rent(request.Length);
-        var written = ExportRequestSlice.Write(request, next, count, part);
-        ExportRequest.TryInspect(batch.Signal, part.AsSpan(0, written), out facts, out _);
-        next += count;
-        return PartOf(part, written, facts);
+        var facts = records.Facts;
+        var length = records.Request.Length;
+        var fragment = new FragmentFacts(length, facts.Items, length, facts.Oldest, facts.Newest);
+        return new EncodedPart(records.Detach(), fragment);
     }
-
-    private static EncodedPart PartOf(byte[] bytes, int length, in ExportFacts facts) =>
-        new(bytes, new FragmentFacts(length, facts.Items, length, facts.Oldest, facts.Newest));
 
     private async ValueTask PostAsync(EncodedPart part, BuilderKey key, CancellationToken cancel)
     {

@@ -5,6 +5,7 @@ using Weir.Routing.Delivery.Fragments;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Routes;
 using Weir.Routing.Delivery.Series;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Builders;
@@ -14,11 +15,12 @@ namespace Weir.Routing.Delivery.Builders;
 internal sealed class ViewRoutes(
     Destination destination, DestinationSettings settings, EndpointView view, string source)
 {
-    private const int RoutesMax = 100_000;
+    private const int RoutesMax = 2_000_000;
     private const int Dropped = -1;
     private const int Elsewhere = -2; // the series belongs to another view
 
     private readonly LabelSetTable<Route> _routes = new();
+    private readonly int _routesMax = destination.Room.Fit(RoutesMax, MemoryCosts.CachedSeries).Value;
     private readonly TimeSpan _ageMax = AgeMaxOf(settings, view);
     private readonly SeriesFilter? _filter = settings.SeriesLimiters.TryGetValue(view.Endpoint, out var limiter)
         ? new SeriesFilter(destination, limiter, view.Endpoint) : null;
@@ -52,7 +54,7 @@ internal sealed class ViewRoutes(
             _tenantsVersion = version;
         }
 
-        if (_routes.IsMostlyEnded) Forget();
+        EvictEnded();
         var (unwanted, histograms, refused, old) = (0, 0, 0, 0);
         // Drop samples that are already too old here, because lane writers drop only whole fragments.
         var keptFrom = _ageMax > TimeSpan.Zero
@@ -156,6 +158,14 @@ internal sealed class ViewRoutes(
         _filter?.SetTargets(Builders.Select(builder => builder.Tenant));
     }
 
+    private void EvictEnded()
+    {
+        var evicted = _routes.EvictUnused(destination.Time);
+        if (evicted > 0) destination.SampleMetrics.Series.Add(-(long)evicted);
+        // The names of metrics are only collected for new routes, so they cannot be evicted on their own.
+        if (_routes.IsMostlyEnded || (evicted > 0 && _metrics.Count > 0)) Forget();
+    }
+
     private Route Find(LabelSet labels) => _routes.TryGet(labels, out var route) ? route : Add(labels);
 
     private void AddMetric(BuilderKey builder, string name)
@@ -166,8 +176,7 @@ internal sealed class ViewRoutes(
 
     private Route Add(LabelSet labels)
     {
-        if (_routes.Count >= RoutesMax) Forget();
-        destination.SampleMetrics.Series.Add(1L);
+        destination.SampleMetrics.Series.Add(1L - _routes.MakeRoom(_routesMax));
         var route = RouteOf(labels);
         _routes.Add(labels, route);
         return route;

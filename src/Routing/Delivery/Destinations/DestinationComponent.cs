@@ -271,7 +271,12 @@ public abstract class DestinationComponent<TOptions, TEndpoint>(
         if (IsClusterWriter || !IsInCluster) yield return Tenants.Note;
         yield return FindDeliveryFault();
         foreach (var fault in FindUnverified()) yield return fault;
-        if (Delivery.HasTooManyTenants(Id)) yield return TooManyTenants;
+        if (Delivery.FindFullTenants(Id) is { } tenants)
+        {
+            var lowered = tenants.ReachedLimit?.CreateFault("tenants", "the data of further ones is not delivered");
+            yield return lowered ?? TooManyTenants;
+        }
+
         foreach (var label in Delivery.Cardinality.Where(IsExploding))
             yield return DestinationFaults.HighCardinality.Create(label.Label).With("limit", label.ValuesMax);
         foreach (var fault in FindGuardFaults()) yield return fault;

@@ -27,6 +27,8 @@ public sealed class OtlpExporterComponent<TOptions> : Component<TOptions>, ITele
     /// <summary>The lanes of all signals.</summary>
     public override object? Status => _signals.Lanes;
 
+    bool ITelemetryReceiver.ParsesRequests => false;
+
     public IInlet<TelemetryBatch> Open() => _signals.Open();
 
     public override void Reloaded() => _signals.Reloaded();

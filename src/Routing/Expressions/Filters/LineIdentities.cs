@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 
 namespace Weir.Routing.Expressions.Filters;
 
@@ -22,7 +23,7 @@ internal sealed class LineIdentities
     public LineIdentity Get(LabelSet stream, string metadataPod)
     {
         if (_known.TryGetValue((stream, metadataPod), out var known)) return known;
-        if (_known.Count >= KnownMax) _known.Clear();
+        _known.MakeRoom(KnownMax);
         var pod = stream.TryGet(PodLabels.Pod, out var labelled) ? labelled : metadataPod;
         var service = ServiceIdentity.Read(stream, pod);
         var file = StreamOrigin.FindFileOfJob(stream);

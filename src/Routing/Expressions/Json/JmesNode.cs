@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Weir.Routing.Expressions.Json;
 
 /// <summary>A node in the syntax tree of a JMESPath expression.</summary>
@@ -12,12 +14,16 @@ internal abstract record JmesNode
 
     public sealed record Field(string Name) : JmesNode
     {
-        public override JmesValue Evaluate(JmesValue input, JmesBudget budget) => input.Member(Name);
+        private readonly byte[] _utf8 = Encoding.UTF8.GetBytes(Name);
+
+        public override JmesValue Evaluate(JmesValue input, JmesBudget budget) => input.Member(Name, _utf8);
     }
 
     public sealed record Literal(JmesValue Value) : JmesNode
     {
-        public override JmesValue Evaluate(JmesValue input, JmesBudget budget) => Value;
+        private readonly JmesValue _decoded = Value.Decode();
+
+        public override JmesValue Evaluate(JmesValue input, JmesBudget budget) => _decoded;
     }
 
     /// <summary>Evaluates the right side on the result of the left side: <c>a.b</c>, <c>a | b</c>,

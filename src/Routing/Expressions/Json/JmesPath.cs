@@ -30,6 +30,14 @@ public sealed class JmesPath
     /// <summary>The keys, if the expression consists only of keys separated by dots; otherwise null.</summary>
     public IReadOnlyList<string>? KeyPath { get; }
 
+    /// <summary>Splits off the keys of the only member that the expression reads, as <c>order.items</c> in
+    /// <c>length(order.items[?price > `5`])</c>. A caller that can find this member need not parse the
+    /// rest.</summary>
+    /// <param name="keys">Receives the keys.</param>
+    /// <returns>The expression to evaluate on the member's value. Null if there is no such member.</returns>
+    internal JmesPath? SplitMember(List<string> keys) =>
+        SplitMember(_node, keys) is { } rest ? new JmesPath(Expression, rest) : null;
+
     /// <param name="expression">The source text of the expression.</param>
     /// <param name="path">Null if the expression is invalid.</param>
     /// <param name="error">The reason why the expression is invalid, usually with the offset.</param>
@@ -107,6 +115,27 @@ public sealed class JmesPath
         if (result.Kind == JmesKind.Expression) throw new JmesException("returns an expression, not a value");
         new JmesBudget().Measure(result);
         result.WriteText(target);
+    }
+
+    private static JmesNode? SplitMember(JmesNode node, List<string> keys)
+    {
+        keys.Clear();
+        if (TryKeys(node, keys)) return new JmesNode.Current();
+        return node switch
+        {
+            JmesNode.Chain chain when SplitMember(chain.Left, keys) is { } left => chain with { Left = left },
+            JmesNode.Projection each when SplitMember(each.Left, keys) is { } left => each with { Left = left },
+            JmesNode.Flatten flat when SplitMember(flat.Item, keys) is { } item => flat with { Item = item },
+            JmesNode.Call call => SplitArgument(call, keys),
+            _ => null,
+        };
+    }
+
+    private static JmesNode.Call? SplitArgument(JmesNode.Call call, List<string> keys)
+    {
+        var readers = call.Arguments.Where(node => node is not (JmesNode.Literal or JmesNode.Reference)).ToList();
+        if (readers is not [var only] || SplitMember(only, keys) is not { } rest) return null;
+        return call with { Arguments = [.. call.Arguments.Select(node => ReferenceEquals(node, only) ? rest : node)] };
     }
 
     private static bool TryKeys(JmesNode node, List<string> keys)

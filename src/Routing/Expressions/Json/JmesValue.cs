@@ -46,7 +46,6 @@ internal readonly struct JmesValue
         // a number beyond a double's range becomes null
         if (!double.IsFinite(_number)) (Kind, _number) = (JmesKind.Null, 0);
         if (Kind == JmesKind.Boolean) _number = element.GetBoolean() ? 1 : 0;
-        if (Kind == JmesKind.String) _content = element.GetString();
     }
 
     public static JmesValue Null => default;
@@ -57,7 +56,8 @@ internal readonly struct JmesValue
 
     public double Number => _number;
 
-    public string Text => (string)_content!;
+    /// <summary>A string of the document is decoded at each call.</summary>
+    public string Text => (string?)_content ?? _element.GetString()!;
 
     public JmesNode Expression => (JmesNode)_content!;
 
@@ -81,6 +81,9 @@ internal readonly struct JmesValue
         ? made.Select(pair => (pair.Key, pair.Value))
         : _element.EnumerateObject().Select(member => (member.Name, new JmesValue(member.Value)));
 
+    /// <summary>Returns the value with its text decoded, for a literal that many evaluations read.</summary>
+    public JmesValue Decode() => Kind == JmesKind.String ? Of(Text) : this;
+
     public static JmesValue Of(bool truth) => new(JmesKind.Boolean, null, truth ? 1 : 0);
 
     public static JmesValue Of(double number) => new(JmesKind.Number, null, number);
@@ -97,11 +100,14 @@ internal readonly struct JmesValue
         _content is List<JmesValue> made ? made[index] : new JmesValue(_element[index]);
 
     /// <summary>Returns the member with this name, or null. If a key occurs twice, the last value is used.</summary>
-    public JmesValue Member(string name)
+    /// <param name="utf8">The name in UTF-8, if the caller has it.</param>
+    public JmesValue Member(string name, byte[]? utf8 = null)
     {
         if (Kind != JmesKind.Object) return Null;
         if (_content is Dictionary<string, JmesValue> made) return made.GetValueOrDefault(name);
-        return _element.TryGetProperty(name, out var member) ? new JmesValue(member) : Null;
+        var isFound = utf8 is null
+            ? _element.TryGetProperty(name, out var member) : _element.TryGetProperty(utf8, out member);
+        return isFound ? new JmesValue(member) : Null;
     }
 
     public bool Same(JmesValue other, JmesBudget budget)
@@ -110,7 +116,7 @@ internal readonly struct JmesValue
         if (Kind != other.Kind) return false;
         switch (Kind)
         {
-            case JmesKind.String: return Text == other.Text;
+            case JmesKind.String: return _content is null ? _element.ValueEquals(other.Text) : Text == other.Text;
             case JmesKind.Boolean or JmesKind.Number: return _number.Equals(other._number);
             case JmesKind.Array:
                 return Length == other.Length && Items.Zip(other.Items).All(pair =>

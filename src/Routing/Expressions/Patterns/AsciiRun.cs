@@ -12,4 +12,7 @@ internal sealed class AsciiRun(Func<int, bool> contains)
     /// <returns>How many bytes at the start of the text are members.</returns>
     public int Measure(ReadOnlySpan<byte> text) =>
         text.IndexOfAnyExcept(_members) is >= 0 and var length ? length : text.Length;
+
+    /// <returns>How many bytes at the end of the text are members.</returns>
+    public int MeasureBack(ReadOnlySpan<byte> text) => text.Length - 1 - text.LastIndexOfAnyExcept(_members);
 }

@@ -18,6 +18,8 @@ internal sealed class BacktrackMatcher(PatternProgram program)
     private readonly AsciiRun?[] _loops =
         [.. Enumerable.Range(0, program.Instructions.Length).Select(index => FindLoop(program, index))];
 
+    private readonly Continuation?[] _continuations = new Continuation?[program.Instructions.Length];
+
     private ulong[] _visited = new ulong[16];
 
     // The backtracking stack. In a Restore entry, Old is a capture group's former offset. In any other entry, it is how
@@ -47,7 +49,7 @@ internal sealed class BacktrackMatcher(PatternProgram program)
         while (_jobCount > 0)
         {
             var (instruction, at, old) = _jobs[--_jobCount];
-            if (at != Restore && old > 0) Push(instruction, at - 1, old - 1);
+            if (at != Restore && old > 0) PushEarlier(instruction, at - old, old, text[..end]);
             if (at == Restore) bounds[instruction] = old;
             else if (TryRun(instruction, at, text, start, end, bounds)) return true;
         }
@@ -168,6 +170,14 @@ internal sealed class BacktrackMatcher(PatternProgram program)
         for (var i = 0; i < rows.Length; i++)
             rows[i] = ways[i] > 1 || program.Instructions[i].Operation == PatternOperation.Split ? count++ : -1;
         return (rows, count);
+    }
+
+    /// <summary>Schedules the next position that a greedy loop gives back.</summary>
+    private void PushEarlier(int instruction, int first, int positions, ReadOnlySpan<byte> text)
+    {
+        var continuation = _continuations[instruction] ??= new Continuation(program, instruction);
+        var last = continuation.FindLast(text[first..], positions);
+        if (last >= 0) Push(instruction, first + last, last);
     }
 
     private void Push(int instruction, int at, int old)

@@ -22,6 +22,9 @@ internal sealed class LazyAutomaton
 
     private const int Dead = 0;
 
+    /// <summary>After this many characters that keep the state, a vectorised scan pays off.</summary>
+    private const int ShortRunMax = 24;
+
     private readonly PatternProgram _program;
     private readonly bool _isUnanchored;
     private readonly bool _isLongest;
@@ -29,6 +32,8 @@ internal sealed class LazyAutomaton
     private readonly int _cellsMax;
     private readonly Dictionary<int[], int> _ids = new(StateEquality.Instance);
     private readonly List<int[]> _states = [];
+    // by state: the characters that are known to take one step back to it; null until a long run has needed them
+    private readonly List<(AsciiRun? Run, int Step)> _loops = [];
     private readonly int[] _pending;
     private readonly int[] _seen;
     private readonly int[] _listed;
@@ -119,6 +124,7 @@ internal sealed class LazyAutomaton
                 ? ascii[last] : _program.Alphabet.ClassOf(PatternText.RuneBefore(text, at, out length));
             var step = _next[state * _stride + runeClass];
             if (step == 0) step = Build(ref state, runeClass);
+            if (step >> 1 == state + 1 && last < 0x80) at -= CountRepeatsBack(text[from..(at - 1)], state, step);
             if ((step & 1) != 0) found = at;
             state = (step >> 1) - 1;
             if (state == Dead) return found;
@@ -143,9 +149,38 @@ internal sealed class LazyAutomaton
         {
             int lead = text[at];
             if ((uint)lead >= (uint)ascii.Length || row[ascii[lead]] != step) return at;
+            if (at == ShortRunMax) return at + GetLoop(state, step).Measure(text[at..]);
         }
 
         return text.Length;
+    }
+
+    /// <summary>Counts from the end of the text, like <see cref="CountRepeats"/>.</summary>
+    private int CountRepeatsBack(ReadOnlySpan<byte> text, int state, int step)
+    {
+        var row = _next.AsSpan(state * _stride, _stride);
+        var ascii = _program.Alphabet.Ascii;
+        for (var count = 0; count < text.Length; count++)
+        {
+            int last = text[text.Length - 1 - count];
+            if ((uint)last >= (uint)ascii.Length || row[ascii[last]] != step) return count;
+            if (count == ShortRunMax) return count + GetLoop(state, step).MeasureBack(text[..^count]);
+        }
+
+        return text.Length;
+    }
+
+    private AsciiRun GetLoop(int state, int step)
+    {
+        var (run, knownStep) = _loops[state];
+        return run is not null && knownStep == step ? run : CreateLoop(state, step);
+    }
+
+    private AsciiRun CreateLoop(int state, int step)
+    {
+        var run = new AsciiRun(rune => _next[state * _stride + _program.Alphabet.Ascii[rune]] == step);
+        _loops[state] = (run, step);
+        return run;
     }
 
     private int EndStep(ref int state)
@@ -158,6 +193,7 @@ internal sealed class LazyAutomaton
     {
         _ids.Clear();
         _states.Clear();
+        _loops.Clear();
         Array.Clear(_next);
         Array.Clear(_starts);
         _cells = 0;
@@ -199,6 +235,7 @@ internal sealed class LazyAutomaton
     {
         var id = _states.Count;
         _states.Add(state);
+        _loops.Add(default);
         _ids.Add(state, id);
         _cells += _stride + state.Length;
         if (_next.Length < (id + 1) * _stride) Array.Resize(ref _next, _next.Length * 2);
@@ -233,6 +270,7 @@ internal sealed class LazyAutomaton
         if (isSearching) isSearching = !Follow(_program.Start, before, after, runeClass, ref isMatch);
         _seeds[0] = Header(after, isSearching);
         var next = _seeds.Count == 1 && !isSearching ? Dead : InternSeeds();
+        if (next == state) _loops[state] = default; // the loop has got another character
         return _next[state * _stride + runeClass] = (next + 1) << 1 | (isMatch ? 1 : 0);
     }
 

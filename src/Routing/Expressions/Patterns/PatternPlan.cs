@@ -86,6 +86,10 @@ internal sealed class PatternScratch(PatternPlan plan)
     private BacktrackMatcher? _backtrack;
     private ThreadMatcher? _threads;
 
+    // Whether the last match began at the first possible position, and was most of the text. The lines of a source
+    // are alike, so the next one probably is too, and the automata would only confirm that.
+    private bool _expectsWholeMatch;
+
     public Utf8Repair Repair { get; } = new();
 
     /// <param name="text">Valid UTF-8.</param>
@@ -109,6 +113,14 @@ internal sealed class PatternScratch(PatternPlan plan)
             from += at;
         }
 
+        var wantsGroups = bounds.Length > 2;
+        if (wantsGroups && _expectsWholeMatch && _backtrack?.Suits(text.Length - from) == true)
+        {
+            var isFound = _backtrack.TryMatch(text, from, text.Length, bounds);
+            _expectsWholeMatch = isFound && IsMostOf(text, bounds);
+            if (isFound || plan.IsAnchored) return isFound;
+        }
+
         _ends ??= new LazyAutomaton(plan.Forward, isUnanchored: !plan.IsAnchored, isLongest: false);
         var end = _ends.FindEnd(text, from, isAnyEnough: bounds.Length == 0);
         if (end < 0 || bounds.Length == 0) return end >= 0;
@@ -124,7 +136,10 @@ internal sealed class PatternScratch(PatternPlan plan)
         if (bounds.Length == 2) return true;
         if (plan.OnePass != null) return plan.OnePass.TryMatch(text, start, end, bounds);
         _backtrack ??= new BacktrackMatcher(plan.Forward);
+        _expectsWholeMatch = start == from && IsMostOf(text, bounds);
         if (_backtrack.Suits(end - start)) return _backtrack.TryMatch(text, start, end, bounds);
         return (_threads ??= new ThreadMatcher(plan.Forward, plan.BoundsEach)).TryMatch(text, start, end, bounds);
     }
+
+    private static bool IsMostOf(ReadOnlySpan<byte> text, Span<int> bounds) => bounds[1] - bounds[0] > text.Length / 4;
 }

@@ -43,6 +43,7 @@ internal sealed class RuneAlphabet
     private readonly ulong[] _members;
     private readonly ulong[] _asciiMembers;
     private readonly int _wordsPerSet;
+    private readonly int[] _singles;
 
     /// <param name="sets">The character sets of the pattern's instructions, by index.</param>
     /// <param name="forAssertions">Whether the classes must also separate newlines and word characters from other code
@@ -51,6 +52,7 @@ internal sealed class RuneAlphabet
     {
         var all = new List<RuneRanges>(sets);
         if (forAssertions) all.AddRange([RuneRanges.Of(('\n', '\n')), RuneClasses.Word]);
+        _singles = [.. sets.Select(set => set.Single)];
         _starts = StartsOf(all);
         _classes = new int[_starts.Length];
         var known = new Dictionary<string, int>(StringComparer.Ordinal);
@@ -96,6 +98,9 @@ internal sealed class RuneAlphabet
         (_members[set * _wordsPerSet + (runeClass >> 6)] >> (runeClass & 63) & 1) != 0;
 
     public bool ContainsAscii(int set, int rune) => (_asciiMembers[set * 2 + (rune >> 6)] >> (rune & 63) & 1) != 0;
+
+    /// <returns>The only member of a set, or a negative number if it has several.</returns>
+    public int GetSingle(int set) => _singles[set];
 
     public int ClassOf(int rune) => rune < 128 ? Ascii[rune] : Search(rune);
 

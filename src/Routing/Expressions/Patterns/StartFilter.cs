@@ -41,7 +41,7 @@ internal sealed class StartFilter
 
     /// <returns>The instructions that may consume the next character, if all assertions hold; null if a match may end
     /// here.</returns>
-    private static List<Instruction>? FindConsumers(PatternProgram program, List<int> reached)
+    public static List<Instruction>? FindConsumers(PatternProgram program, List<int> reached)
     {
         var (pending, seen, consumers) = (new Stack<int>(reached), new HashSet<int>(), new List<Instruction>());
         while (pending.TryPop(out var index))

@@ -26,6 +26,14 @@ internal static class ComponentFaults
         Effect = HealthEffect.Blocked,
     };
 
+    public static readonly FaultKind MemoryLimit = new("component.memory_limit", FaultLevel.Error)
+    {
+        Meaning = "The component has reached a limit that Weir has lowered to fit its memory.",
+        Cause = "the memory limit leaves room for only {limit} {subject}: {effect}",
+        Remedy = "raise Weir's memory limit to {memory:bytes}, or reduce the number of {subject}",
+        Effect = HealthEffect.Degraded,
+    };
+
     public static readonly FaultKind CertificateExpiring = new("component.certificate_expiring", FaultLevel.Note)
     {
         Meaning = "A certificate that Weir presents has expired, or has less than 14 days (`certificate_days`) and "

@@ -90,6 +90,15 @@ internal static class ListenerFaults
         Effect = HealthEffect.Degraded,
     };
 
+    public static readonly FaultKind TooLargeForMemory = new("listener.too_large_for_memory", FaultLevel.Error)
+    {
+        Meaning = "In the last 15 minutes, a request was within the configured size limit, but too large for Weir's "
+            + "memory. None of it was stored, and its sender was told not to retry.",
+        Cause = "a request was rejected, because it needs more than the {limit:bytes} that the memory limit leaves",
+        Remedy = "send smaller batches, or raise Weir's memory limit to {memory:bytes}",
+        Effect = HealthEffect.Degraded,
+    };
+
     public static readonly FaultKind HandshakeFailed = new("listener.handshake_failed", FaultLevel.Error)
     {
         Meaning = "The receiver accepts nothing, and for a minute connections have failed the TLS handshake or used "

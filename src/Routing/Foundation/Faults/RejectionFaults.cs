@@ -35,9 +35,10 @@ internal static class RejectionFaults
 
     public static readonly FaultKind TooManyTenants = new("rejected.too_many_tenants", FaultLevel.Error)
     {
-        Meaning = "The data has more active tenants than `max_tenants` allows.",
+        Meaning = "The data has more active tenants than `max_tenants` or the memory limit allows.",
         Cause = Rejected,
-        Remedy = "check {own_tenant}, or raise max_tenants; `weir deadletters` shows the entries",
+        Remedy = "check {own_tenant}, or raise max_tenants, or the memory limit if that is reached; "
+            + "`weir deadletters` shows the entries",
         PromtailRemedy = "check the tenant stages, or " + FaultText.Convert
             + "raise max_tenants; `weir deadletters` shows the entries",
         Runbook = Section,

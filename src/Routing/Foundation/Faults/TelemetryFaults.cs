@@ -85,6 +85,7 @@ internal static class TelemetryFaults
     {
         Meaning = "otelcol.processor.deltatocumulative has reached max_streams or its memory limit.",
         Cause = "new streams[[ of {metric}]] are dropped at the limit of {streams} streams",
-        Remedy = "remove attributes with many values, reduce max_stale, or raise max_streams if it is set",
+        Remedy = "remove attributes with many values, reduce max_stale, or raise max_streams if it is set"
+            + "[[; a memory limit of {memory:bytes} allows more streams]]",
     };
 }

@@ -8,9 +8,6 @@ internal sealed class MemoryReservation(MemoryAccount account)
     // required reads.
     private const int FreePerOptional = 8;
 
-    // Each component is guaranteed 1/16 of the budget, whatever the other components hold.
-    private const int GuaranteedParts = 16;
-
     private static readonly TimeSpan StallTime = TimeSpan.FromSeconds(1);
 
     private TaskCompletionSource? _granted;
@@ -88,7 +85,7 @@ internal sealed class MemoryReservation(MemoryAccount account)
     private bool Fits(long bytes, bool isOptional)
     {
         var (others, free) = (account.Bytes - Bytes, account.Budget.BytesMax - (account.Budget.Bytes - Bytes + bytes));
-        var bytesMax = isOptional ? free / FreePerOptional : Math.Max(free, account.Budget.BytesMax / GuaranteedParts);
+        var bytesMax = isOptional ? free / FreePerOptional : Math.Max(free, account.Budget.GuaranteedBytes);
         return others == 0 || others + bytes <= bytesMax;
     }
 

@@ -16,6 +16,8 @@ internal sealed class SourceMemory(long heapBytes)
     // The budget is a quarter of the heap. The rest is for copies in the pipeline, destinations, the spool and garbage.
     private const int HeapPerBudget = 4;
 
+    private const int GuaranteedParts = 16;
+
     private readonly Dictionary<string, MemoryAccount> _accounts = new(StringComparer.Ordinal);
 
     /// <summary>Follows the runtime's heap limit, which is 75 % of a container's memory limit.</summary>
@@ -23,9 +25,12 @@ internal sealed class SourceMemory(long heapBytes)
     {
     }
 
-    public long HeapBytes { get; } = heapBytes;
+    public HeapRoom Room { get; } = new(heapBytes);
 
     public long BytesMax { get; init; } = Math.Min(heapBytes / HeapPerBudget, BudgetBytesMax);
+
+    /// <summary>What each component can reserve, whatever the other components hold.</summary>
+    public long GuaranteedBytes => BytesMax / GuaranteedParts;
 
     /// <summary>The bytes that all components have reserved. Changed under <see cref="Gate"/>.</summary>
     public long Bytes { get; set; }

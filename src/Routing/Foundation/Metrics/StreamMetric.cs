@@ -1,6 +1,8 @@
 using System.Text;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Routing.Foundation.Metrics;
 
@@ -35,6 +37,9 @@ public sealed class StreamMetric(
 
     public TimeSpan MaxIdle { get; set; }
 
+    /// <summary><see cref="SeriesMax"/>, or the series that fit into the heap.</summary>
+    internal MemoryLimit Limit { get; init; } = new(SeriesMax, SeriesMax, 0);
+
     /// <summary>The lock to hold while looking up and changing series.</summary>
     public Lock Gate { get; } = new();
 
@@ -45,11 +50,11 @@ public sealed class StreamMetric(
         if (_bySet.TryGetValue(labels, out var known)) return known;
         // Bound the cache separately, because many label sets can share one series if they differ only in omitted
         // labels.
-        if (_bySet.Count >= 2 * SeriesMax) _bySet.Clear();
+        _bySet.MakeRoom(2 * Limit.Value);
         var text = Render(labels);
         if (!_series.TryGetValue(text, out var series))
         {
-            if (_series.Count == SeriesMax) return null;
+            if (_series.Count == Limit.Value) return null;
             _series.Add(text, series = new StreamSeries(text, bounds));
         }
 

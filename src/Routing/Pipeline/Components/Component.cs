@@ -80,6 +80,10 @@ public interface IComponentHost
         var health = Health.Create(faults, activity, Time.GetUtcNow());
         Report(health.State, health.Message);
     }
+
+    /// <summary>Reports that a limit which follows the memory was reached. The fault is shown beside the component's
+    /// own, and ends by itself. Thread-safe.</summary>
+    internal void ReportLimit(Fault fault) => Report([fault]);
 }
 
 /// <summary>Thrown if a component's arguments have the right types but cannot be applied. The component keeps its

@@ -7,10 +7,14 @@ namespace Weir.Routing.Pipeline.Components;
 /// and its progress. Logs each change. Thread-safe.</summary>
 internal sealed class ComponentHealth(string id, TimeProvider time, NodeEvents events)
 {
+    /// <summary>How long a limit is shown after it was last reached.</summary>
+    private static readonly TimeSpan LimitShownFor = TimeSpan.FromMinutes(15);
+
     private readonly Lock _gate = new();
     private readonly ReadLag _lag = new();
     private Health _reported = new(HealthState.Unknown, "not started", time.GetUtcNow());
-    private IReadOnlyList<Fault> _rejected = [], _crashed = [];
+    private IReadOnlyList<Fault> _rejected = [], _crashed = [], _limited = [];
+    private ITimer? _limitTimer;
     private volatile Health? _combined;
     private volatile ProgressReview? _progress;
 
@@ -48,6 +52,23 @@ internal sealed class ComponentHealth(string id, TimeProvider time, NodeEvents e
         }
     }
 
+    public void ReportLimit(Fault fault)
+    {
+        lock (_gate)
+        {
+            _limitTimer ??= time.CreateTimer(_ => EndLimits(), null, LimitShownFor, Timeout.InfiniteTimeSpan);
+            _limitTimer.Change(LimitShownFor, Timeout.InfiniteTimeSpan);
+            if (_limited.Contains(fault)) return;
+            _limited = AddStartTimes([fault, .. _limited.Where(known => known.Kind != fault.Kind)]);
+            Combine();
+        }
+    }
+
+    public void StopTimers()
+    {
+        lock (_gate) _limitTimer?.Dispose();
+    }
+
     public void Review(SourceProgress progress)
     {
         lock (_gate)
@@ -56,6 +77,15 @@ internal sealed class ComponentHealth(string id, TimeProvider time, NodeEvents e
             var hadFaults = _progress is { Faults.Count: > 0 };
             _progress = review with { Faults = AddStartTimes(review.Faults) };
             if (hadFaults || review.Faults.Count > 0) Combine();
+        }
+    }
+
+    private void EndLimits()
+    {
+        lock (_gate)
+        {
+            _limited = [];
+            Combine();
         }
     }
 
@@ -84,7 +114,8 @@ internal sealed class ComponentHealth(string id, TimeProvider time, NodeEvents e
     private void Combine()
     {
         var before = _combined;
-        _combined = _reported.Add([.. _rejected, .. _crashed, .. _progress?.Faults ?? []], time.GetUtcNow());
+        _combined = _reported.Add([.. _rejected, .. _crashed, .. _limited, .. _progress?.Faults ?? []],
+            time.GetUtcNow());
         events.ComponentHealthChanged(id, before?.Faults ?? [], _combined);
     }
 }

@@ -127,6 +127,9 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         _gate.Dispose();
     }
 
+    /// <inheritdoc cref="PortTable.WaitForListenersAsync"/>
+    internal Task WaitForListenersAsync(CancellationToken cancel) => _ports.WaitForListenersAsync(cancel);
+
     internal IReadOnlyList<ConfiguredComponent> ListConfigured() =>
     [
         .. _nodes.Select(node => node.Configured),

@@ -144,6 +144,8 @@ internal sealed class GraphNode(
 
     void IComponentHost.Report(IReadOnlyList<Fault> faults, string activity) => _health.Report(faults, activity);
 
+    void IComponentHost.ReportLimit(Fault fault) => _health.ReportLimit(fault);
+
     /// <summary>Reports why the newest arguments were rejected, so that the component runs with its previous ones. Null
     /// clears that fault.</summary>
     public void Refused(string? reason) => _health.SetArgumentError(reason);
@@ -204,6 +206,7 @@ internal sealed class GraphNode(
     public async ValueTask DisposeAsync()
     {
         _listingTimer?.Dispose();
+        _health.StopTimers();
         await _stop.CancelAsync();
         if (!await Supervisor.EndedAsync(_running, StopMax)) return; // a component that still runs must not be disposed
         if (_component is not null) await _component.DisposeAsync();

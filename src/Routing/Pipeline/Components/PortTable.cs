@@ -54,6 +54,18 @@ internal sealed class PortTable
         }
     }
 
+    /// <summary>Waits until every configured listener has its socket, or has failed to get it.</summary>
+    public async Task WaitForListenersAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            var seen = _changed.Version;
+            lock (_gate)
+                if (_expected.Count == 0) return;
+            await _changed.WaitAsync(seen, cancel);
+        }
+    }
+
     /// <summary>Reports that the listener cannot start. Its port closes, so that senders are refused and keep their
     /// data.</summary>
     public void GiveUp(PortClaim claim)

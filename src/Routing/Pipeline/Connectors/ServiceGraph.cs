@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
@@ -9,7 +10,6 @@ namespace Weir.Routing.Pipeline.Connectors;
 /// its child server span.</summary>
 internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
 {
-    private const int SeriesMax = 100_000; // about 120 MB with the default buckets
     private const long SeriesLifetime = 15 * 60 * UnixNanoseconds.PerSecond;
     private const string Prefix = "traces_service_graph_";
 
@@ -37,6 +37,12 @@ internal sealed class ServiceGraph(ServiceGraphOptions options) : ITraceMetrics
 
     private SpanSeries? _unpaired;
     private SpanSeries? _dropped;
+
+    public int SeriesMax { get; set; } = 100_000; // about 120 MB with the default buckets
+
+    public int SeriesBytes => MemoryCosts.GraphEdge;
+
+    public int SeriesCount => _series.Count;
 
     /// <inheritdoc/>
     public bool IsQuiet => _series.Count == 0 && _waiting.Count == 0;

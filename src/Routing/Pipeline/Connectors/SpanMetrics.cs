@@ -2,6 +2,7 @@ using System.Text;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Protobuf;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Routing.Pipeline.Connectors;
 
@@ -10,7 +11,7 @@ internal sealed class SpanMetrics : ITraceMetrics
 {
     /// <summary>The limit for the series of all resources together, regardless of the arguments. That is about 80 MB
     /// with the default buckets.</summary>
-    private const int SeriesMax = 100_000;
+    private const int SeriesLimit = 100_000;
 
     // The indexes of the three metrics in _points and in ResourceSeries.Metrics.
     private const int Calls = 0;
@@ -31,7 +32,7 @@ internal sealed class SpanMetrics : ITraceMetrics
     private readonly Dictionary<UInt128, ResourceSeries> _resources = [];
     // The end time of each series' last delta, by resource and attributes.
     private readonly Dictionary<UInt128, long> _ends = [];
-    private readonly ResourceIndexes _indexes = new(SeriesMax);
+    private readonly ResourceIndexes _indexes = new(SeriesLimit);
     private readonly PointValue _emptyHistogram;
     private long _reportedAt = long.MinValue;
     private int _count; // the number of series
@@ -56,6 +57,12 @@ internal sealed class SpanMetrics : ITraceMetrics
         _emptyHistogram = CreateValue(Durations);
         _requests = new MetricRequests("spanmetricsconnector", _points);
     }
+
+    public int SeriesMax { get; set; } = SeriesLimit;
+
+    public int SeriesBytes => MemoryCosts.SpanSeries;
+
+    public int SeriesCount => _count;
 
     /// <inheritdoc/>
     public bool IsQuiet => _count == 0;

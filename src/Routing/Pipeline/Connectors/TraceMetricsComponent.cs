@@ -2,6 +2,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Loops;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Telemetry;
 
@@ -12,6 +13,14 @@ public interface ITraceMetrics
 {
     /// <summary>Whether there is nothing to report until more spans arrive.</summary>
     bool IsQuiet { get; }
+
+    /// <summary>The limit on series, which the component lowers to fit the heap.</summary>
+    int SeriesMax { get; set; }
+
+    /// <summary>The heap that one series takes.</summary>
+    int SeriesBytes { get; }
+
+    int SeriesCount { get; }
 
     /// <param name="request">An encoded export request with traces.</param>
     /// <param name="now">Nanoseconds since the Unix epoch, as in <see cref="Collect"/>.</param>
@@ -49,7 +58,8 @@ public sealed class TraceMetricsComponent<TOptions>(IComponentHost host)
     private readonly Lock _gate = new();
     private readonly Signal _seen = new();
     private volatile TOptions _options = new();
-    private ITraceMetrics? _metrics; // guarded by _gate
+    private ITraceMetrics? _metrics; // guarded by _gate, like the next field
+    private MemoryLimit _limit;
 
     string ILossCounter.Source => Id;
 
@@ -77,7 +87,15 @@ public sealed class TraceMetricsComponent<TOptions>(IComponentHost host)
     protected override ValueTask ApplyAsync(TOptions options, CancellationToken cancel)
     {
         lock (_gate)
-            if (_metrics is null || !options.CountAs(_options)) _metrics = options.Create();
+        {
+            if (_metrics is null || !options.CountAs(_options))
+            {
+                _metrics = options.Create();
+                _limit = Events.Memory.Room.Fit(_metrics.SeriesMax, _metrics.SeriesBytes);
+                _metrics.SeriesMax = _limit.Value;
+            }
+        }
+
         _options = options;
         Host.Export(new TelemetryExports { Input = this });
         return ValueTask.CompletedTask;
@@ -95,7 +113,13 @@ public sealed class TraceMetricsComponent<TOptions>(IComponentHost host)
 
     private void See(ReadOnlySpan<byte> traces)
     {
-        lock (_gate) _metrics?.Add(traces, Now);
+        lock (_gate)
+        {
+            _metrics?.Add(traces, Now);
+            if (_limit.IsLowered && _metrics?.SeriesCount >= _limit.Value)
+                Host.ReportLimit(_limit.CreateFault("series", "spans of further ones are only counted in total"));
+        }
+
         _seen.Set();
     }
 

@@ -65,7 +65,7 @@ internal sealed class SampleEnrichComponent(IComponentHost host)
             {
                 if (!_known.TryGet(sample.Labels, out var enriched))
                 {
-                    if (_known.Count == KnownMax) _known.Clear();
+                    _known.MakeRoom(KnownMax);
                     _known.Add(sample.Labels, enriched = table.Enrich(sample.Labels, owner.Labels));
                 }
 

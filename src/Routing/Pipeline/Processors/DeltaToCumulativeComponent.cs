@@ -1,6 +1,7 @@
 using Weir.Protocol.Otlp;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Telemetry;
 
@@ -33,10 +34,14 @@ internal sealed class DeltaToCumulativeComponent(IComponentHost host)
     : Component<DeltaToCumulativeOptions>(host), ITelemetryReceiver
 {
     /// <summary>The memory limit for totals, which is enough for about 400,000 sums.</summary>
-    private const long BytesMax = 64 * 1024 * 1024;
+    private const int BytesMax = 64 * 1024 * 1024;
+
+    /// <summary>Totals get half of the room, because requests are parsed beside them.</summary>
+    private const int RoomPerByte = 2;
 
     private readonly Lock _gate = new();
-    private readonly DeltaStreams _streams = new(BytesMax); // guarded by _gate
+    private readonly DeltaStreams _streams = // guarded by _gate
+        new(host.Events.Memory.Room.Fit(BytesMax, RoomPerByte).Value);
     private readonly RecentFaults _faults = new(host);
     private volatile DeltaToCumulativeOptions _options = new();
 
@@ -60,8 +65,10 @@ internal sealed class DeltaToCumulativeComponent(IComponentHost host)
         if (result.OutOfOrder > 0)
             _faults.Add(TelemetryFaults.DeltaOutOfOrder.Create().With("metric", result.OutOfOrderMetric));
         if (result.OverLimit == 0) return;
+        var limit = Events.Memory.Room.Fit(BytesMax, RoomPerByte);
         _faults.Add(TelemetryFaults.DeltaStreamLimit.Create()
-            .With("metric", result.OverLimitMetric).With("streams", result.Streams));
+            .With("metric", result.OverLimitMetric).With("streams", result.Streams)
+            .WithPositive("memory", limit.IsLowered ? HeapRoom.GetMemoryLimitFor(BytesMax * RoomPerByte) : 0));
     }
 
     private sealed class Inlet(DeltaToCumulativeComponent owner) : IInlet<TelemetryBatch>

@@ -36,6 +36,10 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
 {
     private readonly TargetLog _targetLog = new(host.Events.Log, host.Id);
     private readonly Lock _reporting = new();
+    private RelabelRules _rules = RelabelRules.Empty;
+
+    // What the rules made of each target, so that they only run for new ones. Null for a dropped target.
+    private Dictionary<IReadOnlyDictionary<string, string>, IReadOnlyDictionary<string, string>?> _results = [];
     private int _targets;
     private int _kept;
 
@@ -53,11 +57,15 @@ public sealed class DiscoveryRelabelComponent(IComponentHost host) : Component<D
     protected override ValueTask ApplyAsync(DiscoveryRelabelOptions options, CancellationToken cancel)
     {
         var rules = new RelabelRules(options.Rules);
+        var known = rules.Equals(_rules) ? _results : [];
+        _rules = rules;
+        _results = new(options.Targets.Count, TargetEquality.Instance);
         var output = new List<IReadOnlyDictionary<string, string>>(options.Targets.Count);
         var kept = new List<IReadOnlyDictionary<string, string>>(options.Targets.Count);
         foreach (var target in options.Targets)
         {
-            var relabelled = rules.Apply(target);
+            if (!known.TryGetValue(target, out var relabelled)) relabelled = rules.Apply(target);
+            _results[target] = relabelled;
             if (relabelled is null) continue;
             output.Add(relabelled);
             kept.Add(target);

@@ -11,10 +11,10 @@ public sealed record PrometheusRelabelOptions
     [Argument("forward_to", Required = true)]
     public IReadOnlyList<ISamplesReceiver> ForwardTo { get; init; } = [];
 
-    /// <summary>Maximum number of cached label sets per source.</summary>
+    /// <summary>Maximum number of cached label sets per source. A memory limit can lower it.</summary>
     [Argument("max_cache_size")]
-    [Range(Min = "0", Max = "1000000"), Clamped]
-    public int MaxCacheSize { get; init; } = 100_000;
+    [Range(Min = "0", Max = "2000000"), Clamped]
+    public int MaxCacheSize { get; init; } = 2_000_000;
 
     /// <summary>How long a result is cached; 0 for no limit.</summary>
     [Argument("cache_ttl")]

@@ -4,7 +4,7 @@ namespace Weir.Routing.Pipeline.Relabeling;
 
 /// <summary>Caches the results of relabeling rules. A known label set costs one lookup, and a repeat of the previous
 /// set costs none.</summary>
-/// <remarks>The cache is cleared when it is full. Not thread-safe.</remarks>
+/// <remarks>A full cache evicts a part of its entries. Not thread-safe.</remarks>
 public sealed class RelabelCache(RelabelRules rules, LabelSets sets, int sizeMax)
 {
     private readonly LabelSetTable<LabelSet?> _known = new();
@@ -43,6 +43,8 @@ public sealed class RelabelCache(RelabelRules rules, LabelSets sets, int sizeMax
         if (_known.IsMostlyEnded) _known.Clear();
     }
 
+    internal void EvictUnused(TimeProvider time) => _known.EvictUnused(time);
+
     private LabelSet? Find(LabelSet labels)
     {
         if (_known.TryGet(labels, out var result))
@@ -54,7 +56,7 @@ public sealed class RelabelCache(RelabelRules rules, LabelSets sets, int sizeMax
         Misses++;
         result = rules.Apply(labels, sets);
         if (sizeMax <= 0) return result;
-        if (_known.Count >= sizeMax) _known.Clear();
+        _known.MakeRoom(sizeMax);
         _known.Add(labels, result);
         return result;
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Relabeling;
@@ -54,13 +55,15 @@ internal abstract class RelabelInlet<TBatch>(
         metrics.Size.Add(-(long)(_cache?.Count ?? 0));
         _followed = current;
         _cacheMadeAt = host.Time.GetTimestamp();
-        return _cache = new RelabelCache(current.Rules, host.Labels, current.CacheSizeMax);
+        var sizeMax = host.Events.Memory.Room.Fit(current.CacheSizeMax, MemoryCosts.CachedSeries).Value;
+        return _cache = new RelabelCache(current.Rules, host.Labels, sizeMax);
     }
 
     private void Relabel(TBatch batch)
     {
         var cache = Follow();
         var (hits, misses, size) = (cache.Hits, cache.Misses, cache.Count);
+        cache.EvictUnused(host.Time);
         var count = batch.Count;
         var live = ArrayPool<int>.Shared.Rent(Math.Max(count, 1));
         var kept = Apply(batch, cache, live);

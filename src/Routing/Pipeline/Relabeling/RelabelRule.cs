@@ -10,6 +10,8 @@ namespace Weir.Routing.Pipeline.Relabeling;
 /// <summary>A compiled relabeling rule. It works on a map of labels that has no empty values.</summary>
 internal sealed class RelabelRule
 {
+    private const int NamePlaces = 256;
+
     private readonly RuleOptions _options;
     private readonly GoRegex _regex;
     private readonly GoReplacement _replacement;
@@ -18,6 +20,9 @@ internal sealed class RelabelRule
 
     // Consecutive series mostly have the same source text, such as their target's instance or their metric's name.
     private volatile Expansion? _lastExpansion;
+
+    // The results for label names, by their hash. All targets or series of a source have much the same names.
+    private MappedName?[]? _names;
 
     /// <exception cref="ComponentException">The regular expression is invalid.</exception>
     public RelabelRule(RuleOptions options)
@@ -131,8 +136,9 @@ internal sealed class RelabelRule
     private void MapNames(Dictionary<string, string> labels)
     {
         // Sorted by name, so that the same label always wins if two are mapped to one name.
-        foreach (var (name, value) in labels.OrderBy(label => label.Key, StringComparer.Ordinal).ToArray())
-            if (_regex.IsMatch(name)) Set(labels, _regex.ReplaceAll(name, _replacement), value);
+        var mapped = labels.Where(label => MapName(label.Key) is not null)
+            .OrderBy(label => label.Key, StringComparer.Ordinal).ToArray();
+        foreach (var (name, value) in mapped) Set(labels, MapName(name)!, value);
     }
 
     private void RemoveNames(Dictionary<string, string> labels)
@@ -140,8 +146,26 @@ internal sealed class RelabelRule
         var removesMatches = _options.Action == RelabelAction.LabelDrop;
         // A dictionary allows removals while it is enumerated.
         foreach (var (name, _) in labels)
-            if (_regex.IsMatch(name) == removesMatches) labels.Remove(name);
+            if ((MapName(name) is not null) == removesMatches) labels.Remove(name);
     }
+
+    /// <returns>Null if the regular expression does not match a label's name. Otherwise the new name for
+    /// <c>labelmap</c>, and the same name for other actions.</returns>
+    private string? MapName(string name)
+    {
+        var names = _names ??= new MappedName?[NamePlaces];
+        ref var place = ref names[name.GetHashCode(StringComparison.Ordinal) & (NamePlaces - 1)];
+        var known = Volatile.Read(ref place);
+        if (known?.Name == name) return known.Result;
+
+        var result = _regex.IsMatch(name) ? name : null;
+        if (result is not null && _options.Action == RelabelAction.LabelMap)
+            result = _regex.ReplaceAll(name, _replacement);
+        Volatile.Write(ref place, new MappedName(name, result));
+        return result;
+    }
+
+    private sealed record MappedName(string Name, string? Result);
 
     /// <summary>The label that a <c>replace</c> rule sets for one source text.</summary>
     /// <param name="Target">The label's name; empty if the rule sets no label.</param>

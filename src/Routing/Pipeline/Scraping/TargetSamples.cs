@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Prometheus;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Routing.Pipeline.Scraping;
 
@@ -75,6 +76,12 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// <summary>The number of series whose labels are cached, including those that ended recently.</summary>
     internal int SeriesKnown => _table.Count;
 
+    /// <summary>Accounts for the series in the heap's room. Null if only the configured limits apply.</summary>
+    internal KeptMemory? Memory { get; init; }
+
+    /// <summary>The number of series at which the room was full in this scrape; 0 if they have all fitted.</summary>
+    internal int SeriesFitted { get; private set; }
+
     /// <summary>Whether the response has more samples than the limit allows.</summary>
     public bool HasTooMany { get; private set; }
 
@@ -97,6 +104,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         _places = null;
         Problem = "";
         HasTooMany = false;
+        SeriesFitted = 0;
     }
 
     /// <inheritdoc/>
@@ -105,7 +113,17 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         _counts.Scraped++;
         if (HasTooMany) return true; // past the limit, samples are only counted for the report
         var at = _table.Find(sample.Series);
-        if (_table.All[at].Labels is null && !TryAddSeries(at, sample)) return false;
+        if (_table.All[at].Labels is null)
+        {
+            if (Memory?.TryResize((long)_table.Count * MemoryCosts.ScrapedSeries) == false)
+            {
+                SeriesFitted = _table.Count;
+                return Refuse("the response has more series than the memory limit allows");
+            }
+
+            if (!TryAddSeries(at, sample)) return false;
+        }
+
         at = _table.All[at].First;
         ref var series = ref _table.All[at];
         if (rules.MetricRules is not null && series.Labels!.Count == 0) return Drop(ref series);
@@ -157,6 +175,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         if (_table.Count > 2 * _pageSeries + 1024) _table.Compact(_scrape);
         else if (_scrape % AbsentScrapesMax == 0) ForgetAbsent();
         _places = null;
+        Memory?.Resize((long)_table.Count * MemoryCosts.ScrapedSeries);
         return _counts;
     }
 
@@ -170,7 +189,9 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         _live = 0;
         // Clear the table if it has grown too large, as when a target exceeds sample_limit with new series each time.
         var seriesMax = 2 * (_pageSeries + _counts.Kept + _counts.Dropped) + 1024;
-        if (_table.Count > Math.Min(seriesMax, SamplesMax)) _table.Compact(int.MaxValue);
+        if (SeriesFitted > 0 || _table.Count > Math.Min(seriesMax, SamplesMax)) _table.Compact(int.MaxValue);
+        _places = null;
+        Memory?.Resize((long)_table.Count * MemoryCosts.ScrapedSeries);
         return _counts with { Kept = 0, SeriesAdded = 0 };
     }
 

@@ -68,23 +68,27 @@ public sealed record JsonOptions : IStageOptions, IValidated
     public Stage Compile(StageCompiler compiler)
     {
         var plain = new List<(int Slot, string[] Path)>();
-        var searches = new List<(int Slot, JmesPath Search)>();
+        var searches = new List<(int Slot, JmesPath Search, string[] Member)>();
+        var member = new List<string>();
         foreach (var (name, expression) in Expressions.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
             var slot = compiler.Slots.Add(name);
             var path = CompileExpression("stage.json", string.IsNullOrEmpty(expression) ? name : expression);
             if (path is null) continue;
             if (path.KeyPath is { } keys) plain.Add((slot, [.. keys]));
-            else searches.Add((slot, path));
+            else if (path.SplitMember(member) is { } rest) searches.Add((slot, rest, [.. member]));
+            else searches.Add((slot, path, []));
         }
 
         var dotted = ListDottedKeys([.. plain.Select(pair => pair.Path)]);
-        var paths = JsonPaths.Build(plain.Select(pair => pair.Path).Concat(dotted.Select(pair => pair.Joined)));
+        var paths = JsonPaths.Build(plain.Select(pair => pair.Path)
+            .Concat(searches.Select(search => search.Member).Where(keys => keys.Length > 0))
+            .Concat(dotted.Select(pair => pair.Joined)));
         return new JsonStage(new JsonPlan(
             Source is null ? -1 : compiler.Slots.Add(Source),
             paths,
             [.. plain.Select(pair => (pair.Slot, paths.LeafOf(pair.Path)))],
-            [.. searches],
+            [.. searches.Select(search => (search.Slot, search.Search, paths.LeafOf(search.Member)))],
             Regex.Length == 0 ? null : GoRegex.Compile(Regex),
             DropMalformed ? compiler.Dropped("malformed_json") : null,
             compiler.Failed("json", "malformed"))
@@ -133,11 +137,11 @@ internal sealed record DottedKey(int PathLeaf, int KeyLeaf, Fault Note);
 /// <param name="Plain">For each expression that is a plain key or dotted path: its slot, and the index of its token in
 /// the scanner's result.</param>
 /// <param name="Searches">The expressions that need the JMESPath evaluator, because they are not plain key
-/// paths.</param>
+/// paths. Each has the index of the token on which it is evaluated, or -1 for the whole text.</param>
 /// <param name="Keys">Which top-level keys to extract under their own names; null for none.</param>
 /// <param name="Dropped">Null if malformed lines pass unchanged.</param>
 internal sealed record JsonPlan(
-    int Source, JsonPaths Paths, (int Slot, int Leaf)[] Plain, (int Slot, JmesPath Search)[] Searches,
+    int Source, JsonPaths Paths, (int Slot, int Leaf)[] Plain, (int Slot, JmesPath Search, int Leaf)[] Searches,
     GoRegex? Keys, DropCounter? Dropped, Metric Failed)
 {
     public required DottedKey[] DottedKeys { get; init; }
@@ -149,6 +153,9 @@ internal sealed record JsonPlan(
 /// reformatted.</summary>
 internal sealed class JsonStage(JsonPlan plan) : Stage
 {
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _result;
+
     public override void Apply(StageBatch batch)
     {
         var tokens = ArrayPool<JsonToken>.Shared.Rent(plan.Paths.Count + 1);
@@ -192,27 +199,41 @@ internal sealed class JsonStage(JsonPlan plan) : Stage
         if (!new JsonScanner(text, tokens, keys).TryScan(plan.Paths.Root) && !JsonValues.IsNull(text)) return false;
         foreach (var (slot, leaf) in plan.Plain)
             batch.Set(entry, slot, JsonValues.Take(batch, input.Start, tokens[leaf]));
-        if (plan.Searches.Length > 0) Search(batch, entry, input);
+        if (plan.Searches.Length > 0) Search(batch, entry, input, tokens);
         if (plan.Keys is not null) TakeKeys(batch, entry, input);
         return true;
     }
 
     /// <summary>Evaluates the JMESPath expressions. If one fails, its extracted value is left unchanged.</summary>
-    private void Search(StageBatch batch, int entry, ExtractedValue input)
+    private void Search(StageBatch batch, int entry, ExtractedValue input, Span<JsonToken> tokens)
     {
-        // Rewrite JSON that has raw control characters in canonical form, because the JMESPath evaluator rejects them.
-        if (batch.Text(input).TrimEnd("\r\n"u8).ContainsAnyInRange((byte)0, (byte)0x1F))
-            input = JsonValues.Container(batch, input.Start, input.Length);
-        var result = new ArrayBufferWriter<byte>();
-        foreach (var (slot, search) in plan.Searches)
+        var result = _result ??= new ArrayBufferWriter<byte>();
+        foreach (var (slot, search, leaf) in plan.Searches)
         {
             result.ResetWrittenCount();
-            if (!search.TryEvaluate(batch.Text(input), result, out var kind, out _)) continue;
+            var json = SelectJson(batch, input, leaf < 0 ? null : tokens[leaf]);
+            if (!search.TryEvaluate(json, result, out var kind, out _)) continue;
             var start = batch.Lines.Append(result.WrittenSpan);
             batch.Set(entry, slot, kind is JmesKind.Array or JmesKind.Object
                 ? JsonValues.Container(batch, start, result.WrittenCount)
                 : new ExtractedValue(KindOf(kind), start, result.WrittenCount));
         }
+    }
+
+    /// <param name="member">The token of the member that an expression reads, or null for the whole input.</param>
+    private static ReadOnlySpan<byte> SelectJson(StageBatch batch, ExtractedValue input, JsonToken? member)
+    {
+        if (member is { } token)
+        {
+            if (token.Kind == JsonTokenKind.Missing) return "null"u8;
+            var quote = token.Kind == JsonTokenKind.String ? 1 : 0; // the range of a string excludes its quotes
+            input = ExtractedValue.Text(input.Start + token.Start - quote, token.Length + 2 * quote);
+        }
+
+        // Rewrite JSON that has raw control characters in canonical form, because the JMESPath evaluator rejects them.
+        if (batch.Text(input).TrimEnd("\r\n"u8).ContainsAnyInRange((byte)0, (byte)0x1F))
+            input = JsonValues.Container(batch, input.Start, input.Length);
+        return batch.Text(input);
     }
 
     internal static ExtractedKind KindOf(JmesKind kind) => kind switch

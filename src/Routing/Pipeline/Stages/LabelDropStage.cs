@@ -15,12 +15,11 @@ public sealed record LabelDropOptions : IStageOptions, IValidated
         if (Values.Count == 0) problems.Add("values", "is empty", "list the labels to remove");
     }
 
-    public Stage Compile(StageCompiler compiler) =>
-        new SetTransitionStage(set =>
-        {
-            foreach (var name in Values) set = compiler.Labels.Without(set, name);
-            return set;
-        });
+    public Stage Compile(StageCompiler compiler)
+    {
+        Func<string, bool> isKept = name => !Values.Contains(name);
+        return new SetTransitionStage(set => compiler.Labels.Keep(set, isKept));
+    }
 }
 
 /// <summary><c>stage.label_keep</c> removes all labels except some.</summary>
@@ -36,12 +35,9 @@ public sealed record LabelKeepOptions : IStageOptions, IValidated
         if (Values.Count == 0) problems.Add("values", "is empty", "list the labels to keep");
     }
 
-    public Stage Compile(StageCompiler compiler) =>
-        new SetTransitionStage(set =>
-        {
-            var kept = set;
-            foreach (var label in set.Labels)
-                if (!Values.Contains(label.Name)) kept = compiler.Labels.Without(kept, label.Name);
-            return kept;
-        });
+    public Stage Compile(StageCompiler compiler)
+    {
+        Func<string, bool> isKept = Values.Contains;
+        return new SetTransitionStage(set => compiler.Labels.Keep(set, isKept));
+    }
 }

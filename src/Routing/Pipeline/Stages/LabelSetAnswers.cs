@@ -22,6 +22,7 @@ internal sealed class LabelSetAnswers<T>(Func<LabelSet, T> ask)
         if (older is not null && ReferenceEquals(older.Labels, labels)) return older.Answer;
 
         var answer = ask(labels);
+        if (!labels.IsListed) return answer; // the same object is unlikely to come again
         Volatile.Write(ref _places[slot + 1], newer);
         Volatile.Write(ref _places[slot], new Place(labels, answer));
         return answer;

@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Metrics;
 
 namespace Weir.Routing.Pipeline.Stages;
@@ -13,7 +14,7 @@ public sealed record MetricsOptions : IStageOptions
     public IReadOnlyList<IMetricOptions> Metrics { get; init; } = [];
 
     public Stage Compile(StageCompiler compiler) =>
-        new MetricsStage([.. Metrics.Select(metric => metric.Compile(compiler))]);
+        new MetricsStage([.. Metrics.Select(metric => metric.Compile(compiler))], compiler.ReportFault);
 }
 
 /// <summary>What a metric does with one line's value.</summary>
@@ -41,7 +42,7 @@ internal sealed record MetricRule(
     Metric Uncounted);
 
 /// <summary>Updates each metric in turn from the whole batch, under that metric's lock. Lines pass unchanged.</summary>
-internal sealed class MetricsStage(MetricRule[] rules) : Stage
+internal sealed class MetricsStage(MetricRule[] rules, Action<Fault> report) : Stage
 {
     public override void Apply(StageBatch batch)
     {
@@ -74,7 +75,10 @@ internal sealed class MetricsStage(MetricRule[] rules) : Stage
             }
 
             if (unreadable > 0) rule.Unreadable.Add(unreadable);
-            if (uncounted > 0) rule.Uncounted.Add(uncounted);
+            if (uncounted == 0) continue;
+            rule.Uncounted.Add(uncounted);
+            var limit = rule.Metric.Limit;
+            if (limit.IsLowered) report(limit.CreateFault($"series of {rule.Metric.Name}", "others are not counted"));
         }
     }
 

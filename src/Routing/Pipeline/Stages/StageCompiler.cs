@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Routing.Expressions.Templates;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 
@@ -44,6 +45,7 @@ public sealed class StageCompiler(
 
     private readonly List<StreamMetric> _streamMetrics = [];
     private int _depth;
+    private IEnumerable<IStageOptions> _later = []; // the stages after the one that is being compiled
 
     public SlotTable Slots { get; } = new();
 
@@ -75,7 +77,8 @@ public sealed class StageCompiler(
     public TemplateSurroundings Surroundings(long now) =>
         new(now, time.LocalTimeZone, process.Variable, new TemplateChance(Random));
 
-    public LabelTransitions Transitions(string label) => new(Labels, label);
+    public LabelTransitions Transitions(string label) =>
+        new(Labels, label) { IsUnused = UnusedLabels.IsUnused(label, _later) };
 
     /// <summary>The counter of lines that a stage drops on purpose.</summary>
     public DropCounter Dropped(string reason) => new(Metrics.DroppedLines.With(component, reason), reason);
@@ -135,7 +138,9 @@ public sealed class StageCompiler(
         var known = _streamMetrics.Find(metric => metric.Name == name && metric.Bounds.SequenceEqual(bounds));
         if (known is null)
         {
-            known = new StreamMetric(name, help, kind, component, bounds, time) { MaxIdle = maxIdle };
+            var bytesEach = MemoryCosts.StreamSeries + MemoryCosts.ExposedLine * (1 + bounds.Length);
+            var limit = events.Memory.Room.Fit(Foundation.Metrics.StreamMetric.SeriesMax, bytesEach);
+            known = new StreamMetric(name, help, kind, component, bounds, time) { MaxIdle = maxIdle, Limit = limit };
             if (!events.Metrics.TryAdd(known, out var problem))
                 throw new ComponentException($"stage.metrics: {problem}; choose another name or prefix");
             _streamMetrics.Add(known);
@@ -159,7 +164,13 @@ public sealed class StageCompiler(
             throw new ComponentException($"stage.match: nested more than {DepthMax} deep; join selectors instead");
         _depth++;
         var compiled = new Stage[stages.Count];
-        for (var i = 0; i < compiled.Length; i++) compiled[i] = stages[i].Compile(this);
+        for (var i = 0; i < compiled.Length; i++)
+        {
+            _later = stages.Skip(i + 1);
+            compiled[i] = stages[i].Compile(this);
+        }
+
+        _later = [];
         _depth--;
         return new StageChain(compiled);
     }

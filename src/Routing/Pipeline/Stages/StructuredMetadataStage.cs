@@ -126,26 +126,26 @@ internal sealed class LabelMoves(LabelSets sets, MetadataSource[] sources, GoReg
 {
     public LabelMove Of(LabelSet from)
     {
-        var left = from;
+        List<string> moved = [];
         List<(byte[] Name, byte[] Value)> taken = [], rest = [], matching = [];
         foreach (var label in from.Labels)
         {
-            var value = Encoding.UTF8.GetBytes(label.Value);
+            byte[]? value = null;
             var isSource = false;
             foreach (var source in sources)
             {
                 if (source.Source != label.Name) continue;
                 isSource = true;
-                taken.Add((Encoding.UTF8.GetBytes(source.Name), value));
+                taken.Add((Encoding.UTF8.GetBytes(source.Name), value ??= Encoding.UTF8.GetBytes(label.Value)));
             }
 
             var isMatch = regex?.IsMatch(label.Name) == true;
-            if (isMatch) matching.Add((Encoding.UTF8.GetBytes(label.Name), value));
+            if (isMatch) matching.Add((Encoding.UTF8.GetBytes(label.Name), Encoding.UTF8.GetBytes(label.Value)));
             if (isMatch && !isSource) rest.Add(matching[^1]);
-            if (isMatch || isSource) left = sets.Without(left, label.Name);
+            if (isMatch || isSource) moved.Add(label.Name);
         }
 
-        return new LabelMove(left, [.. taken, .. rest], [.. matching]);
+        return new LabelMove(sets.Keep(from, name => !moved.Contains(name)), [.. taken, .. rest], [.. matching]);
     }
 }
 

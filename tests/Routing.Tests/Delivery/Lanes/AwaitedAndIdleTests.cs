@@ -141,7 +141,7 @@ public sealed class AwaitedAndIdleTests
             }
 
             await SendAsync("t1", "t2", "t3", "t1", "t4");
-            var isFull = _fixture.Delivery.HasTooManyTenants(DeliveryFixture.Id);
+            var isFull = _fixture.Delivery.FindFullTenants(DeliveryFixture.Id) is not null;
             await Task.Delay(NodeDelivery.IdleMax + TimeSpan.FromMinutes(2), _fixture.Time);
             await SendAsync("t3");
 
@@ -150,7 +150,7 @@ public sealed class AwaitedAndIdleTests
             Assert.Equal(["t3", "t4"], _fixture.Spool.DeadLetters.Select(stored => stored.Letter.Lane.Tenant).Order());
             Assert.Equal(2, _fixture.Metrics.Sum("weir_write_refused_tenant_entries_total"));
             Assert.True(isFull);
-            Assert.False(_fixture.Delivery.HasTooManyTenants(DeliveryFixture.Id));
+            Assert.Null(_fixture.Delivery.FindFullTenants(DeliveryFixture.Id));
         });
 
     [Fact]

@@ -2,6 +2,7 @@ using Weir.Protocol.Batches;
 using Weir.Routing.Delivery;
 using Weir.Routing.Delivery.Builders;
 using Weir.Routing.Delivery.Lanes;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Routing.Tests.Delivery.Lanes;
 
@@ -91,6 +92,39 @@ public sealed class SurplusTenantTests
             await SendAsync(["a", "b"]);
             Assert.Equal("b", _fixture.Spool.DeadLetters[^1].Letter.Lane.Tenant);
         });
+
+    [Fact]
+    [Provokes("component.memory_limit")]
+    public void Tenants_are_limited_by_the_heap_and_the_fault_names_the_memory_for_all()
+    {
+        var room = new HeapRoom(heapBytes: 16 << 20);
+        var settings = Settings with { TenantsMax = 1000 };
+        var flooded = new DestinationTenants(room);
+
+        var admitted = DeliveryFixture.Numbered(1000).Count(tenant => flooded.TryUse(tenant, settings));
+
+        Assert.Equal(room.BytesMax / MemoryCosts.Tenant, admitted);
+        Assert.True(new DestinationTenants(room).TryUse("of another destination", settings));
+        var fault = flooded.ReachedLimit!.Value.CreateFault("tenants", "they wait");
+        var roomy = new DestinationTenants(new HeapRoom(long.Parse(fault["memory"], null) * 3 / 4));
+        Assert.All(DeliveryFixture.Numbered(1000), tenant => Assert.True(roomy.TryUse(tenant, settings)));
+        Assert.False(roomy.TryUse("one more", settings));
+        Assert.Null(roomy.ReachedLimit);
+    }
+
+    [Fact]
+    public void Idle_tenants_return_their_memory()
+    {
+        var room = new HeapRoom(heapBytes: 16 << 20);
+        var tenants = new DestinationTenants(room);
+        foreach (var tenant in DeliveryFixture.Numbered(1000))
+            tenants.TryUse(tenant, Settings with { TenantsMax = 999 });
+
+        tenants.Keep(new HashSet<string> { "1" }, new HashSet<string>());
+
+        Assert.Equal(MemoryCosts.Tenant, room.KeptBytes);
+        Assert.Null(tenants.ReachedLimit);
+    }
 
     /// <summary>Sends one line for each tenant, whose text is the tenant.</summary>
     private async Task SendAsync(string[] tenants)

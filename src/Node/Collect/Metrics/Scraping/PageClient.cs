@@ -130,7 +130,7 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         await using var plain = isCompressed ? new GZipStream(body, CompressionMode.Decompress) : body;
         var limit = options.BodySizeLimit.Bytes > 0
             ? Math.Min(options.BodySizeLimit.Bytes, LimitMax) : TargetPage.BytesMax;
-        if (!await page.TryReadAsync(plain, limit, cancel)) return TooLarge(limit);
+        if (!await page.TryReadAsync(plain, limit, cancel)) return TooLarge(page.Limit.Value);
         var format = FormatOf(answer.Content.Headers.ContentType, options.ScrapeFallbackProtocol);
         if (format != ExpositionFormat.Protobuf && !page.Written.IsEmpty && page.Written[0] == (byte)'<')
             return PageAnswer.Failed(ScrapeFailure.Page,

@@ -3,6 +3,7 @@ using System.Text;
 using Weir.Node.OperatingSystem.Linux;
 using Weir.Protocol.Checksums;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Scraping;
 
@@ -23,6 +24,9 @@ internal sealed class ScrapeLoop(
     /// <summary>The longest wait of the loop, which applies when no scrape is due.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromDays(1);
 
+    /// <summary>More than the kinds of faults that a scrape can have.</summary>
+    private const int FaultKindsMax = 32;
+
     private readonly ScrapeMetrics _metrics = new(host.Events.Metrics, host.Id, host.Events.Ledger);
     private readonly SeriesHandover _handover = new();
     private readonly WakeSignal _wake = new(host.Time);
@@ -33,6 +37,7 @@ internal sealed class ScrapeLoop(
     private volatile TargetScraper[] _scrapers = [];
     private volatile IReadOnlyList<string> _unusable = [];
     private volatile IReadOnlyList<ScrapeJob>? _jobs;
+    private volatile Fault? _targetLimit;
     private IReadOnlyList<ScrapeJob>? _followed;
 
     public DateTimeOffset Started { get; } = host.Time.GetUtcNow();
@@ -136,7 +141,9 @@ internal sealed class ScrapeLoop(
         // with another address, job or interval.
         var byLabels = known.Values.GroupBy(scraper => scraper.Target.Labels)
             .ToDictionary(group => group.Key, group => group.First());
-        foreach (var (job, target) in missing)
+        var limit = host.Events.Memory.Room.Fit(kept.Count + missing.Count, MemoryCosts.Target);
+        _targetLimit = limit.IsLowered ? limit.CreateFault("targets", "further ones are not scraped") : null;
+        foreach (var (job, target) in missing.Take(limit.Value - kept.Count))
         {
             if (byLabels.Remove(target.Labels, out var scraper))
             {
@@ -234,6 +241,7 @@ internal sealed class ScrapeLoop(
         lock (_reporting)
         {
             var (all, isBlocked) = (0, false);
+            Span<int> more = stackalloc int[FaultKindsMax]; // the further targets with each fault
             List<Fault> faults = _unusable is [var first, ..] unusable
                 ? [ScrapeFaults.TargetInvalid.Create().With("targets", unusable.Count).With("error", first)] : [];
             foreach (var scraper in _scrapers)
@@ -241,9 +249,16 @@ internal sealed class ScrapeLoop(
                 if (scraper.IsGone || scraper.IsElsewhere) continue;
                 all++;
                 isBlocked |= scraper.IsBlocked;
-                if (scraper.Fault is { } fault) faults.Add(fault);
+                if (scraper.Fault is not { } fault) continue;
+                // Keep one fault of each kind, because every target that fails causes a report.
+                var known = 0;
+                while (known < faults.Count && faults[known].Kind != fault.Kind) known++;
+                if (known == faults.Count) faults.Add(fault);
+                else more[known]++;
             }
 
+            for (var i = 0; i < faults.Count; i++) faults[i] = faults[i] with { More = more[i] };
+            if (_targetLimit is { } limit) faults.Add(limit);
             if (isBlocked) faults.Add(ScrapeFaults.Blocked.Create());
             _metrics.Targets.Set(all);
             report(faults, all == 1 ? "1 target" : $"{all} targets");

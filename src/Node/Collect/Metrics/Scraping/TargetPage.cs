@@ -1,4 +1,6 @@
 using System.Buffers;
+using Weir.Protocol.Collections;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.Collect.Metrics.Scraping;
 
@@ -9,9 +11,8 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
 {
     private const int BytesMin = 16 * 1024;
 
-    /// <summary>Larger buffers are not pooled, because they are rare and would stay in the pool for a long
-    /// time.</summary>
-    private const int PooledBytesMax = 32 * 1024 * 1024;
+    /// <summary>The heap for each byte of a page: its buffer while it doubles, and its series.</summary>
+    private const int RoomPerByte = 3;
 
     /// <summary>The page size limit if <c>body_size_limit</c> is not set: about a million samples.</summary>
     public const long BytesMax = 128L * 1024 * 1024;
@@ -22,17 +23,25 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
 
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _used);
 
+    /// <summary>Null if only the configured limit applies.</summary>
+    public HeapRoom? Room { get; init; }
+
+    /// <summary>The size limit of the last read, which the heap may have lowered.</summary>
+    public MemoryLimit Limit { get; private set; }
+
     /// <summary>Reads to the end of a body.</summary>
     /// <returns>False if the body exceeds the limit.</returns>
     public async ValueTask<bool> TryReadAsync(Stream body, long limit, CancellationToken cancel)
     {
-        _bytesMax = (int)Math.Min(limit + 1, Array.MaxLength);
+        var setting = (int)Math.Min(limit, Array.MaxLength - 1);
+        Limit = Room?.Fit(setting, RoomPerByte) ?? new MemoryLimit(setting, setting, RoomPerByte);
+        _bytesMax = Limit.Value + 1;
         while (true)
         {
             var read = await body.ReadAsync(GetMemory(), cancel);
             if (read == 0) return true;
             _used += read;
-            if (_used > limit) return false;
+            if (_used > Limit.Value) return false;
         }
     }
 
@@ -48,7 +57,7 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
 
     public void Dispose()
     {
-        Give(_bytes);
+        BufferPool.Return(_bytes);
         _bytes = [];
         _used = 0;
     }
@@ -56,17 +65,9 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
     private void Grow(int sizeHint)
     {
         var wanted = _bytes.Length == 0 ? Math.Max(expected, BytesMin) : Math.Min(_bytes.Length * 2L, _bytesMax);
-        var grown = Take((int)Math.Max(wanted, _used + Math.Max(sizeHint, 1)));
+        var grown = BufferPool.Rent((int)Math.Max(wanted, _used + Math.Max(sizeHint, 1)));
         Written.CopyTo(grown);
-        Give(_bytes);
+        BufferPool.Return(_bytes);
         _bytes = grown;
-    }
-
-    private static byte[] Take(int length) => length <= PooledBytesMax
-        ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
-
-    private static void Give(byte[] bytes)
-    {
-        if (bytes.Length is > 0 and <= PooledBytesMax) ArrayPool<byte>.Shared.Return(bytes);
     }
 }

@@ -1,6 +1,7 @@
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Scraping;
@@ -31,6 +32,7 @@ internal sealed class TargetScraper(
     private static readonly TimeSpan HungAfter = TimeSpan.FromSeconds(30);
 
     private readonly SamplesFanOut _inlet = new(receivers);
+    private readonly KeptMemory _memory = new(host.Events.Memory.Room, guaranteedBytes: MemoryCosts.Target / 2);
     private readonly PageReader _reader = new();
     private readonly UnscrapedTargets _unscraped = host.Events.UnscrapedTargets;
     private TargetSamples? _samples;
@@ -117,6 +119,7 @@ internal sealed class TargetScraper(
     {
         var wasHere = _samples is not null;
         (_samples, _madeFor, _last) = (null, default, new Outcome("", "", null, default, 0));
+        _memory.Resize(0);
         IsElsewhere = true;
         _turnsGone = IsGone ? 1 : 0;
         _ = WithdrawOffer();
@@ -136,6 +139,7 @@ internal sealed class TargetScraper(
     public void Dispose()
     {
         _unscraped.Remove(this);
+        _memory.Resize(0);
         _inlet.Dispose();
     }
 
@@ -146,13 +150,13 @@ internal sealed class TargetScraper(
         if (_madeFor != (job.Rules, target.Labels))
         {
             await EndAsync(at.AddMilliseconds(-1), cancel);
-            _samples = new TargetSamples(host.Labels, target.Labels, job.Rules);
+            _samples = new TargetSamples(host.Labels, target.Labels, job.Rules) { Memory = _memory };
             _madeFor = (job.Rules, target.Labels);
         }
 
         if (_last.At is { } before) metrics.Began(target.Interval, at - before);
         var (samples, started) = (_samples!, host.Time.GetTimestamp());
-        using var page = new TargetPage(_pageBytes);
+        using var page = new TargetPage(_pageBytes) { Room = host.Events.Memory.Room };
         (_fetchStarted, _isFetching) = (started, true);
         var answer = job.Refusal.Length > 0
             ? PageAnswer.Failed(ScrapeFailure.TargetLimit, job.Refusal)
@@ -161,6 +165,7 @@ internal sealed class TargetScraper(
         samples.Begin(at.ToUnixTimeMilliseconds());
         if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, target, at, samples);
         var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
+        ReportMemoryLimits(page, answer, samples, counts);
         if (answer.Failure == ScrapeFailure.None) samples.Claim(handover);
         // A target that discovery removed and then added again may still have old series that wait for a replacement
         // target to continue them. End that wait, and mark the series stale that no target has continued.
@@ -257,6 +262,19 @@ internal sealed class TargetScraper(
         if (problem.Length == 0) return answer;
         return PageAnswer.Failed(
             samples.HasTooMany ? ScrapeFailure.SampleLimit : ScrapeFailure.Page, problem);
+    }
+
+    private void ReportMemoryLimits(TargetPage page, PageAnswer answer, TargetSamples samples, in ScrapeCounts counts)
+    {
+        if (samples.SeriesFitted > 0)
+        {
+            var limit = _memory.DescribeLimit(samples.SeriesFitted, counts.Scraped, 2 * MemoryCosts.ScrapedSeries);
+            host.ReportLimit(limit.CreateFault("series of a target", "its scrapes fail"));
+        }
+        else if (answer.Failure == ScrapeFailure.BodySizeLimit && page.Limit.IsLowered)
+        {
+            host.ReportLimit(page.Limit.CreateFault("bytes of a response", "the target's scrapes fail"));
+        }
     }
 
     private static void Report(

@@ -1,25 +1,30 @@
-using System.Buffers;
 using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Otlp;
 
 namespace Weir.Node.Collect.OpenTelemetry.Receiving;
 
-/// <summary>The decompressed body of an OTLP request, in an array from the shared pool.</summary>
+/// <summary>The decompressed body of an OTLP request, in a rented array.</summary>
 /// <param name="share">Accounts for the array in the listener's memory budget.</param>
 internal sealed class ExportBody(PushShare share) : IDisposable
 {
     /// <summary>The initial buffer size. It does not depend on the request's declared length, because a sender can
     /// declare a huge length without sending the data.</summary>
-    private const int BufferMin = 32 * 1024;
+    private const int BufferMin = 4 * 1024;
+
+    /// <summary>The least that a request reserves, because the server also has buffers and objects for it.</summary>
+    private const int ReservedMin = 16 * 1024;
 
     /// <summary>The buffer grows towards the declared length by at most this factor at a time.</summary>
-    private const int ClaimMax = 32;
+    private const int ClaimMax = 16;
 
     private byte[] _bytes = [];
     private int _used;
     private bool _isDetached;
 
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, _used);
+
+    public PushShare Share => share;
 
     /// <summary>Whether the conversion from JSON skipped a field.</summary>
     public bool HasUnknownFields { get; init; }
@@ -35,9 +40,11 @@ internal sealed class ExportBody(PushShare share) : IDisposable
     /// <exception cref="PushException">The body is not valid in this encoding.</exception>
     /// <exception cref="BodyTooLargeException">The body exceeds <paramref name="bytesMax"/>.</exception>
     /// <exception cref="PushesBusyException">Other requests have used up the memory budget.</exception>
+    /// <exception cref="PushTooLargeException">The heap cannot hold the body.</exception>
     public async Task ReadAsync(
         Stream source, long? length, string encoding, long bytesMax, CancellationToken cancel)
     {
+        if (length <= bytesMax) share.Expect(length.Value);
         await using var unpacked = BodyEncoding.Open(source, encoding);
         try
         {
@@ -81,7 +88,7 @@ internal sealed class ExportBody(PushShare share) : IDisposable
     {
         if (_isDetached) return;
         _isDetached = true;
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+        BufferPool.Return(_bytes);
         share.Dispose();
     }
 
@@ -112,21 +119,22 @@ internal sealed class ExportBody(PushShare share) : IDisposable
         var room = (int)Math.Min(length, bytesMax);
         share.Hold(_bytes.Length + (long)room);
         var packed = _bytes;
-        var unpacked = ArrayPool<byte>.Shared.Rent(room);
+        var unpacked = BufferPool.Rent(room);
         var fits = BodyEncoding.TryUnpack(encoding, Bytes, unpacked.AsSpan(0, room), out var written);
         (_bytes, _used) = (unpacked, written);
-        ArrayPool<byte>.Shared.Return(packed);
+        BufferPool.Return(packed);
         if (!fits) throw new BodyTooLargeException(bytesMax);
         share.Hold(room);
     }
 
     private void Grow(long bytes)
     {
-        share.Hold(bytes);
-        var grown = ArrayPool<byte>.Shared.Rent((int)bytes);
+        share.Hold(Math.Max(_bytes.Length + bytes, ReservedMin));
+        var grown = BufferPool.Rent((int)bytes);
         Bytes.CopyTo(grown);
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+        BufferPool.Return(_bytes);
         _bytes = grown;
+        share.Hold(Math.Max(bytes, ReservedMin));
     }
 }
 

@@ -3,8 +3,10 @@ using Weir.Node.Collect.Sources;
 using Weir.Node.Collect.Sources.Push;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Otlp;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Metrics;
 using Weir.Routing.Pipeline.Components;
+using Weir.Routing.Pipeline.Telemetry;
 
 namespace Weir.Node.Collect.OpenTelemetry.Receiving;
 
@@ -12,13 +14,24 @@ namespace Weir.Node.Collect.OpenTelemetry.Receiving;
 /// them.</summary>
 /// <remarks>If a request times out and the sender retries the same bytes, the retry joins the pending
 /// request.</remarks>
-internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
+internal sealed class ExportIntake(IComponentHost host, PushIntake intake, Func<TelemetryOutputOptions> output)
 {
+    /// <summary>With enough memory, a request up to gRPC's usual limit stays whole.</summary>
+    private const int PartBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>A parsed part takes at most a quarter of the room, because a pipeline can hold several.</summary>
+    private const int RoomPerPart = 4;
+
+    /// <summary>A part may grow this much when each record gets a copy of its resource.</summary>
+    private const int ExpansionMax = 12;
+
     /// <summary>The longest wait for the spool to store a request. It is below the usual sender timeout of 10 s, so
     /// that the sender gets an error that explains the failure.</summary>
     private static readonly TimeSpan DurableTimeout = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
+
+    private readonly PartLimits _parts = FitParts(host.Events.Memory.Room);
 
     private readonly Dictionary<OtlpSignal, (Metric Accepted, Metric Refused)> _metrics = new()
     {
@@ -73,6 +86,11 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
         {
             if (!isValid && body.TryRepair(signal))
                 isValid = ExportRequest.TryInspect(signal, body.Bytes, out facts, out fault, out hasUnknownFields);
+            if (isValid) ReserveForPipeline(signal, body);
+        }
+        catch (PushTooLargeException refused)
+        {
+            return new RpcStatus(RpcCode.ResourceExhausted, refused.Message);
         }
         catch (PushesBusyException busy)
         {
@@ -83,6 +101,29 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
         if (body.IsRepaired) _repaired.Increment();
         _unrecognized.Observe(facts.Items, hasUnknownFields || body.HasUnknownFields);
         return new RpcStatus(RpcCode.Ok, "");
+    }
+
+    private static PartLimits FitParts(HeapRoom room)
+    {
+        var bytesMax = room.Fit(PartBytesMax, RoomPerPart * MemoryCosts.ParsedByte).Value;
+        return new PartLimits(bytesMax)
+        {
+            ExpandedBytesMax = (long)ExpansionMax * bytesMax, MetricBytesMax = room.BytesMax / MemoryCosts.ParsedByte,
+        };
+    }
+
+    /// <summary>Whether only exporters get the request. They do not parse it, so it reaches them whole.</summary>
+    private bool IsOnlyForwarded(OtlpSignal signal) => !output().Of(signal).Any(receiver => receiver.ParsesRequests);
+
+    /// <summary>Reserves what the consumers of a large request need, so that it is rejected before any part of it is
+    /// stored.</summary>
+    private void ReserveForPipeline(OtlpSignal signal, ExportBody body)
+    {
+        var request = body.Bytes;
+        if (request.Length <= _parts.BytesMax) return;
+        // Each further exporter gets a copy, and one more copy is made if the request is a single record.
+        if (IsOnlyForwarded(signal)) body.Share.Add((long)request.Length * output().Of(signal).Count);
+        else body.Share.Add(ExportSplitter.MeasureHeaviestRecord(signal, request));
     }
 
     private static (Metric, Metric) MetricsOf(IComponentHost host, string records) => (
@@ -111,7 +152,10 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake)
                 Sender = sender?.IsIPv4MappedToIPv6 == true ? sender.MapToIPv4() : sender,
                 Metadata = metadata,
             };
-            push = new ReceivedPush(digest, [batch], share, facts.Items, unwanted: 0);
+            push = new ReceivedPush(digest, [batch], share, facts.Items, unwanted: 0)
+            {
+                Parts = IsOnlyForwarded(signal) ? null : new ExportSplitter(batch, _parts),
+            };
             if (!intake.TryPost(push))
             {
                 batch.Dispose();

@@ -45,7 +45,7 @@ internal sealed class GrpcRoutes(
 
     private async Task<RpcStatus> TakeAsync(HttpContext context, OtlpSignal signal)
     {
-        var body = new ExportBody(budget.Open());
+        var body = new ExportBody(budget.Open(options.BytesMax));
         var isTaken = false;
         var timeout = TimeoutOf(context.Request.Headers["grpc-timeout"].ToString());
         using var late = new CancellationTokenSource(timeout ?? Timeout.InfiniteTimeSpan, intake.Time);
@@ -62,7 +62,7 @@ internal sealed class GrpcRoutes(
         {
             return new RpcStatus(RpcCode.InvalidArgument, refused.Message);
         }
-        catch (BodyTooLargeException refused)
+        catch (Exception refused) when (refused is BodyTooLargeException or PushTooLargeException)
         {
             return new RpcStatus(RpcCode.ResourceExhausted, refused.Message);
         }

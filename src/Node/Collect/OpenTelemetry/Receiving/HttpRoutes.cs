@@ -16,6 +16,9 @@ internal sealed class HttpRoutes(
     private const string Protobuf = "application/x-protobuf";
     private const string Json = "application/json";
 
+    /// <summary>The converter has the request in a buffer for each of three levels of messages.</summary>
+    private const int ConversionCopies = 3;
+
     private static readonly RpcStatus Misdirected = new(RpcCode.Unimplemented,
         "this port accepts OTLP over HTTP: gRPC uses a separate port, usually 4317");
 
@@ -98,7 +101,7 @@ internal sealed class HttpRoutes(
 
     private async Task<RpcStatus> TakeAsync(HttpContext context, OtlpSignal signal, bool isJson)
     {
-        var body = new ExportBody(budget.Open());
+        var body = new ExportBody(budget.Open(options.BytesMax));
         var isTaken = false;
         try
         {
@@ -126,6 +129,10 @@ internal sealed class HttpRoutes(
         {
             return new RpcStatus(RpcCode.InvalidArgument, refused.Message);
         }
+        catch (PushTooLargeException refused)
+        {
+            return new RpcStatus(RpcCode.ResourceExhausted, refused.Message);
+        }
         catch (UnknownEncodingException unknown)
         {
             return new RpcStatus(RpcCode.Unimplemented, unknown.Message);
@@ -148,9 +155,18 @@ internal sealed class HttpRoutes(
     private ExportBody Convert(OtlpSignal signal, ExportBody json)
     {
         var converter = new OtlpJson();
-        if (!converter.TryConvert(signal, json.Bytes, out var fault)) throw new PushException(fault);
+        json.Share.Add((long)json.Bytes.Length * ConversionCopies);
+        try
+        {
+            if (!converter.TryConvert(signal, json.Bytes, out var fault)) throw new PushException(fault);
+        }
+        catch (OutOfMemoryException)
+        {
+            throw json.Share.ExplainFailedAllocation();
+        }
+
         json.Dispose();
-        var request = new ExportBody(budget.Open())
+        var request = new ExportBody(budget.Open(options.BytesMax))
         {
             HasUnknownFields = converter.HasUnknownFields, IsRepaired = converter.IsRepaired,
         };
@@ -166,6 +182,7 @@ internal sealed class HttpRoutes(
             RpcCode.InvalidArgument => StatusCodes.Status400BadRequest,
             RpcCode.Unauthenticated => StatusCodes.Status401Unauthorized,
             RpcCode.Unimplemented => StatusCodes.Status415UnsupportedMediaType,
+            RpcCode.ResourceExhausted when status.RetryAfter is null => StatusCodes.Status413PayloadTooLarge,
             _ => StatusCodes.Status503ServiceUnavailable,
         };
         if (status.Code == RpcCode.Unimplemented)

@@ -44,7 +44,7 @@ internal sealed class OtlpSource(IComponentHost host, ISourcePositions positions
     {
         var intake = new PushIntake(Host, positions, () => new TelemetryTarget(() => _arguments.Current!.Output),
             hasOwnTimes: true) { Progress = _progress };
-        var exports = new ExportIntake(Host, intake);
+        var exports = new ExportIntake(Host, intake, () => _arguments.Current!.Output);
         return intake.RunAsync(
             either => _listeners.RunAsync(_arguments, options => Plan(options, exports), either), cancel);
     }

@@ -21,7 +21,7 @@ internal sealed class FaroBatches(IComponentHost host, FaroSettings settings, Pu
     private const int LabelLengthMax = 2048;
 
     private readonly FaroReceiverOptions _options = settings.Options;
-    private readonly ReceivedLines _lines = new(host, tenant: "");
+    private readonly ReceivedLines _lines = new(host, tenant: "", share: null);
     private long _bytes;
 
     /// <returns>The batches, whose memory is reserved in the share. Empty if no receiver is configured for the

@@ -118,6 +118,10 @@ internal sealed class FaroRoutes(
             return refused.IsTooLarge
                 ? TooLarge(refused.Message) : new(StatusCodes.Status400BadRequest, refused.Message, "malformed");
         }
+        catch (PushTooLargeException large)
+        {
+            return new Answer(StatusCodes.Status413PayloadTooLarge, large.Message, "size");
+        }
         catch (PayloadLimitException large)
         {
             return new Answer(StatusCodes.Status413PayloadTooLarge, $"{large.Message}: send smaller batches", "size");
@@ -141,7 +145,7 @@ internal sealed class FaroRoutes(
 
     private async Task<Answer> TakeAsync(HttpContext context, FaroSettings settings)
     {
-        var (share, isPosted) = (_budget.Open(), false);
+        var (share, isPosted) = (_budget.Open(settings.Options.Server.PayloadBytesMax), false);
         FaroPayload payload;
         ReceivedPush? push;
         try

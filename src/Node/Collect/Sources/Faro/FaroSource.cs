@@ -58,7 +58,7 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
     {
         var (before, server) = (_settings.Current, options.Server);
         var maps = before is not null && OptionEquality.AreEqual(before.Options.SourceMaps, options.SourceMaps)
-            ? before.Maps : new SourceMapCache(options.SourceMaps, _mapEvents, Time);
+            ? before.Maps : CreateMapCache(options);
         var rates = before is not null && before.Options.Server.Rate == server.Rate
             ? before.Rates : new FaroRates(server.Rate, _metrics, Time);
         await _settings.ReplaceAsync(new FaroSettings(options, rates, maps), goesOn: before?.Options.Server is { } old
@@ -100,4 +100,10 @@ internal sealed class FaroSource(IComponentHost host, ISourcePositions positions
             _traces.Dispose();
         }
     }
+
+    /// <summary>Source maps get half of the room, because a map is parsed beside the cached ones.</summary>
+    private SourceMapCache CreateMapCache(FaroReceiverOptions options) => new(options.SourceMaps, _mapEvents, Time)
+    {
+        BytesMax = Events.Memory.Room.Fit(SourceMapCache.UsualBytesMax, bytesEach: 2).Value,
+    };
 }

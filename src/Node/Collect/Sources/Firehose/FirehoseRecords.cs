@@ -23,7 +23,9 @@ internal sealed class FirehoseRecords(
     /// <summary>Maximum decompressed size of a record. A compressed record has at most 1,000 KiB.</summary>
     private const int RecordBytesMax = 64 * 1024 * 1024;
 
-    private long _held;
+    /// <summary>A decompressed record is in a buffer that doubles, in a copy of that, and in strings.</summary>
+    private const int RecordCopies = 5;
+
     private LabelSet? _direct;
     private bool _hasDirect;
     private bool _hasUnreadable;
@@ -35,7 +37,7 @@ internal sealed class FirehoseRecords(
     {
         try
         {
-            Hold(body.Length * 4L); // reserve memory for the records as strings, and for their lines
+            share.Add(body.Length * (long)sizeof(char)); // the records as strings
             var request = JsonText.Read<FirehoseRequest>(body, JsonText.Foreign);
             foreach (var record in request.Records ?? throw new JsonException("it has no records"))
             {
@@ -48,7 +50,7 @@ internal sealed class FirehoseRecords(
             lines.Discard();
             throw new PushException($"the body is not a Firehose request: {malformed.Message}");
         }
-        catch (PushesBusyException)
+        catch (Exception refused) when (refused is PushesBusyException or PushTooLargeException)
         {
             lines.Discard();
             throw;
@@ -133,7 +135,7 @@ internal sealed class FirehoseRecords(
             for (int read; (read = stream.Read(part)) > 0; unpacked.Write(part, 0, read))
             {
                 if (unpacked.Length + read > RecordBytesMax) return null;
-                Hold(read * 2L); // reserve memory for the decompressed bytes and their lines
+                share.Foresee((unpacked.Length + read) * RecordCopies);
             }
 
             return unpacked.Length > 0 ? unpacked.ToArray() : null;
@@ -147,8 +149,6 @@ internal sealed class FirehoseRecords(
             ArrayPool<byte>.Shared.Return(part);
         }
     }
-
-    private void Hold(long bytes) => share.Hold(_held += bytes);
 
     /// <returns>Null if the record is not a CloudWatch message.</returns>
     private static CloudWatchMessage? CloudWatchOf(ReadOnlySpan<byte> record)

@@ -63,7 +63,8 @@ internal sealed class FirehoseRoutes(
             ["__aws_firehose_source_arn"] = request.Headers[SourceArn].ToString(),
         };
         AddAttributes(request.Headers[Attributes].ToString(), labels);
-        var read = new FirehoseRecords(new ReceivedLines(_host, tenant), _options(), labels, records, share);
+        var read = new FirehoseRecords(
+            new ReceivedLines(_host, tenant, share), _options(), labels, records, share);
         read.Read(body);
         return read.Batches;
     }

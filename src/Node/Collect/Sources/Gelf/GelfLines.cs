@@ -1,4 +1,5 @@
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -69,7 +70,7 @@ internal sealed class GelfLines(IComponentHost host, Func<GelfSourceOptions> cur
     {
         var key = (message.Host, message.Version, message.Facility, message.Level);
         if (_labels.TryGetValue(key, out var known)) return known;
-        if (_labels.Count >= LabelsMax) _labels.Clear();
+        _labels.MakeRoom(LabelsMax);
         var labels = _options.RelabelRules.Apply(new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["__gelf_message_host"] = message.Host,

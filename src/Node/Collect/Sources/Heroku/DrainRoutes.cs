@@ -30,10 +30,9 @@ internal sealed class DrainRoutes(
     protected override PushedBatches Read(
         HttpRequest request, string tenant, string form, ReadOnlySpan<byte> body, PushShare share)
     {
-        share.Hold(body.Length * 2L);
         var parameters = request.Query.Select(parameter => KeyValuePair.Create(
             $"__heroku_drain_param_{parameter.Key}", string.Join(',', parameter.Value.ToArray())));
-        var drained = new DrainedLines(new ReceivedLines(_host, tenant), _options(), [.. parameters]);
+        var drained = new DrainedLines(new ReceivedLines(_host, tenant, share), _options(), [.. parameters]);
         try
         {
             drained.Read(body);

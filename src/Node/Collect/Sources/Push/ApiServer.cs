@@ -45,6 +45,9 @@ internal sealed record ListenerSettings
     /// <summary>Optional middleware that wraps each connection.</summary>
     public Func<ConnectionDelegate, ConnectionDelegate>? AroundConnection { get; init; }
 
+    /// <summary>Limits the connections by the heap. If null, only <see cref="ConnectionsMax"/> applies.</summary>
+    public ConnectionLimiter? Limiter { get; init; }
+
     /// <summary>Records the failures of senders.</summary>
     public ListenerProgress? Progress { get; init; }
 
@@ -100,6 +103,7 @@ internal sealed class ApiServer : IAsyncDisposable
             kestrel.Listen(address, listen =>
             {
                 listen.Protocols = settings.Protocols;
+                if (settings.Limiter is { } limiter) listen.Use(limiter.Wrap);
                 if (settings.AroundConnection is { } around) listen.Use(around);
                 if (settings.Progress is { } senders)
                     listen.Use(next => connection => SenderObserver.ConnectAsync(connection, next, settings, senders));

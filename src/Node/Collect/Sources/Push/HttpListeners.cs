@@ -57,7 +57,7 @@ internal sealed class HttpListeners(IComponentHost host)
                 starting = plan.Address.ToString();
                 var socket = await ListenSocket.OpenAsync(host, plan.Address, ProtocolType.Tcp, cancel);
                 sockets.Add(socket);
-                var settings = plan.Settings with { Socket = socket };
+                var settings = plan.Settings with { Socket = socket, Limiter = new(host, plan.Settings) };
                 var server = new ApiServer(socket.Endpoint, settings, plan.CreateRoutes());
                 servers.Add(server);
                 await server.StartAsync(cancel);

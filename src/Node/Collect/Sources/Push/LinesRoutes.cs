@@ -1,4 +1,5 @@
 using Weir.Node.OperatingSystem.Http.Server;
+using Weir.Protocol.Loki;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Collect.Sources.Push;
@@ -11,6 +12,9 @@ internal sealed class LinesRoutes(
 {
     private const string Push = "push";
     private const string Raw = "raw";
+
+    /// <summary>An entry of a JSON push is copied twice in the converter, into a piece, and into a batch.</summary>
+    private const int LargeEntryCopies = 4;
 
     private readonly IComponentHost _host = host;
     private readonly Func<ApiSourceOptions> _options = options;
@@ -34,12 +38,8 @@ internal sealed class LinesRoutes(
     protected override PushedBatches Read(
         HttpRequest request, string tenant, string form, ReadOnlySpan<byte> body, PushShare share)
     {
-        var lines = new PushedLines(_host, _options(), tenant);
-        if (form == Raw)
-        {
-            share.Hold(body.Length * 2L);
-            lines.ReadRaw(body);
-        }
+        var lines = new PushedLines(_host, _options(), tenant, share);
+        if (form == Raw) lines.ReadRaw(body);
         else if (request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase) ?? false)
             ReadJson(lines, body, share);
         else Unpack(body, share, lines.Read);
@@ -48,8 +48,17 @@ internal sealed class LinesRoutes(
 
     private static void ReadJson(PushedLines lines, ReadOnlySpan<byte> json, PushShare share)
     {
-        share.Hold(json.Length * 3L); // reserve memory for the JSON, the converted request, and its lines
-        lines.Read(PushDecoder.RequestOf(json, out var hasUnknownFields));
-        lines.HasUnknownFields = hasUnknownFields;
+        var converter = new JsonPush
+        {
+            PassesBadLabels = true,
+            LargeEntryFound = bytes => share.Foresee((long)LargeEntryCopies * bytes),
+        };
+        if (!converter.TryConvert(json, new PieceWriter(share, lines.Read), out var fault))
+        {
+            lines.Discard();
+            throw new PushException(fault);
+        }
+
+        lines.HasUnknownFields = converter.HasUnknownFields;
     }
 }

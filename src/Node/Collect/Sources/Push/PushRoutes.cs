@@ -1,7 +1,7 @@
-using System.Buffers;
 using Weir.Node.Deliver.Store;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Routing.Foundation.Ports;
 using Weir.Routing.Pipeline.Components;
 
@@ -84,6 +84,11 @@ internal abstract class PushRoutes(
         {
             await ReplyAsync(context, StatusCodes.Status400BadRequest, refused.Message);
         }
+        catch (PushTooLargeException refused)
+        {
+            metrics.Refused("memory");
+            await ReplyAsync(context, StatusCodes.Status413PayloadTooLarge, refused.Message);
+        }
         catch (PushesBusyException busy)
         {
             await PutOffAsync(context, StatusCodes.Status503ServiceUnavailable, "bytes", busy.Message);
@@ -121,12 +126,16 @@ internal abstract class PushRoutes(
             return;
         }
 
-        var share = budget.Open();
+        var share = budget.Open(options().MessageSizeMax.Bytes);
         var (push, isPosted) = (default(ReceivedPush), false);
         try
         {
             push = await ReadAsync(context, tenant, form, share);
             isPosted = push.Share == share && !push.IsEmpty && intake.TryPost(push);
+        }
+        catch (OutOfMemoryException)
+        {
+            throw share.ExplainFailedAllocation();
         }
         finally
         {
@@ -160,7 +169,7 @@ internal abstract class PushRoutes(
         {
             share.Hold(pushed.BytesHeld);
         }
-        catch (PushesBusyException)
+        catch (Exception refused) when (refused is PushesBusyException or PushTooLargeException)
         {
             foreach (var batch in pushed.Batches) batch.Dispose();
             throw;
@@ -219,15 +228,15 @@ internal abstract class PushRoutes(
         var bytesMax = options().MessageSizeMax.Bytes;
         var length = PushDecoder.UnpackedLength(body);
         if (length > bytesMax) throw new PushException($"the push is larger than {bytesMax} bytes");
-        share.Hold(body.Length + length * 2L); // reserve memory for the body, its decompressed form, and the batches
-        var request = ArrayPool<byte>.Shared.Rent(length);
+        share.Add(length);
+        var request = BufferPool.Rent(length);
         try
         {
             read(PushDecoder.Unpack(body, request));
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(request);
+            BufferPool.Return(request);
         }
     }
 }

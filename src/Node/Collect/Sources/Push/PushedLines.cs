@@ -9,13 +9,13 @@ namespace Weir.Node.Collect.Sources.Push;
 /// <summary>Parses one request into batches. A malformed request is rejected as a whole, but a stream with invalid
 /// labels is rejected on its own.</summary>
 /// <param name="tenant">The tenant, or "" if the request has none.</param>
-internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options, string tenant)
+internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options, string tenant, PushShare share)
 {
     /// <summary>The highest field number of a <c>PushRequest</c>, which has the fields <c>streams</c> and
     /// <c>format</c>.</summary>
     private const int LastField = 2;
 
-    private readonly ReceivedLines _lines = new(host, tenant);
+    private readonly ReceivedLines _lines = new(host, tenant, share);
     private RefusedStreams? _refused;
     private bool _isRefused;
 
@@ -67,6 +67,8 @@ internal sealed class PushedLines(IComponentHost host, ApiSourceOptions options,
             if (!line.IsEmpty) _lines.Add(_lines.NextTime(), labels, line);
         }
     }
+
+    public void Discard() => _lines.Discard();
 
     private void Add(ref PushRequestReader reader, LabelSet labels)
     {

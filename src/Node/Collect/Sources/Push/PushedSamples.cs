@@ -6,7 +6,8 @@ using Weir.Protocol.Protobuf;
 namespace Weir.Node.Collect.Sources.Push;
 
 /// <summary>Parses one remote write request into batches. A malformed request is rejected as a whole.</summary>
-internal sealed class PushedSamples(PushedSeries known)
+/// <param name="share">Grows with the batches and their new series.</param>
+internal sealed class PushedSamples(PushedSeries known, PushShare share)
 {
     private const int BatchSamplesMax = 8192;
     private const int FirstSamples = 64;
@@ -18,11 +19,12 @@ internal sealed class PushedSamples(PushedSeries known)
 
     private readonly List<SampleBatch> _batches = [];
     private byte[] _wire = [];
+    private long _labelBytes;
 
     public IReadOnlyList<SampleBatch> Batches => _batches;
 
     /// <summary>Memory that the batches take.</summary>
-    public long BytesHeld => _batches.Sum(batch => (long)batch.BytesHeld);
+    public long BytesHeld => _labelBytes + _batches.Sum(batch => (long)batch.BytesHeld);
 
     public int Samples { get; private set; }
 
@@ -36,6 +38,21 @@ internal sealed class PushedSamples(PushedSeries known)
     /// <exception cref="PushException">The request is malformed. None of its samples are kept.</exception>
     public void Read(ReadOnlySpan<byte> request)
     {
+        lock (known.Gate)
+        {
+            known.EvictUnused();
+            ReadSeries(request);
+        }
+    }
+
+    public void Discard()
+    {
+        foreach (var batch in _batches) batch.Dispose();
+        _batches.Clear();
+    }
+
+    private void ReadSeries(ReadOnlySpan<byte> request)
+    {
         LabelSet series = null!; // set by the first token, which is always a series
         var isFirst = true; // the current series has no sample yet
         var reader = new WriteRequestReader(request);
@@ -45,7 +62,7 @@ internal sealed class PushedSamples(PushedSeries known)
             switch (token)
             {
                 case WriteToken.Series:
-                    series = known.Of(reader.Labels);
+                    series = GetSeries(reader.Labels);
                     isFirst = true;
                     break;
                 case WriteToken.Sample:
@@ -66,8 +83,7 @@ internal sealed class PushedSamples(PushedSeries known)
                     Exemplars++;
                     break;
                 case WriteToken.Fault:
-                    foreach (var batch in _batches) batch.Dispose();
-                    _batches.Clear();
+                    Discard();
                     throw new PushException($"{reader.Fault} at byte {reader.Offset} of the write request");
                 case WriteToken.End:
                     HasUnknownFields = _batches.Count == 0 && UnknownFields.AreIn(request, MetadataField);
@@ -76,10 +92,29 @@ internal sealed class PushedSamples(PushedSeries known)
         }
     }
 
+    private LabelSet GetSeries(ReadOnlySpan<byte> labels)
+    {
+        var series = known.GetOrAdd(labels, out var isNew);
+        if (!isNew) return series;
+
+        var bytes = series.EstimateBytes();
+        _labelBytes += bytes;
+        share.Add(bytes);
+        return series;
+    }
+
     private SampleBatch Next()
     {
-        if (_batches.Count == 0 || _batches[^1].Count >= BatchSamplesMax)
-            _batches.Add(new SampleBatch(_batches.Count == 0 ? FirstSamples : BatchSamplesMax));
+        if (_batches.Count == 0)
+        {
+            _batches.Add(new SampleBatch(FirstSamples));
+        }
+        else if (_batches[^1].Count >= BatchSamplesMax)
+        {
+            share.Add(_batches[^1].BytesHeld);
+            _batches.Add(new SampleBatch(BatchSamplesMax));
+        }
+
         return _batches[^1];
     }
 

@@ -9,7 +9,7 @@ internal sealed class ReceiveHttpSource(IComponentHost host, ISourcePositions po
     : PushSource<ReceiveHttpOptions>(
         host, positions, ApiMetrics.OfSamples(host.Events.Metrics, host.Id), "samples")
 {
-    private readonly PushedSeries _series = new(host.Labels);
+    private readonly PushedSeries _series = new(host);
 
     protected override IPushTarget OpenTarget() => new SamplesTarget(() => Arguments.ForwardTo);
 

@@ -1,4 +1,5 @@
 using System.Text.Unicode;
+using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
@@ -8,7 +9,8 @@ namespace Weir.Node.Collect.Sources.Push;
 
 /// <summary>The lines of one request, in batches.</summary>
 /// <param name="tenant">The tenant, or "" if the request has none.</param>
-internal sealed class ReceivedLines(IComponentHost host, string tenant)
+/// <param name="share">Grows with the lines and their labels. Null if the caller reserves the memory.</param>
+internal sealed class ReceivedLines(IComponentHost host, string tenant, PushShare? share)
 {
     private const int BatchLinesMax = 4096;
     private const int FirstBytes = 4096;
@@ -19,7 +21,12 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     // The maximum growth of a line, as a factor: one invalid byte becomes U+FFFD, which takes three bytes.
     private const int CleanGrowthMax = 3;
 
+    /// <summary>A line that is larger than a batch is copied again by stages and by its destination.</summary>
+    private const int LargeLineCopies = 2;
+
     private readonly List<IBatch> _batches = [];
+    private readonly HashSet<LabelSet> _streams = [];
+    private long _labelBytes;
     private LogBatch? _last;
     private long _now = UnixNanoseconds.Of(host.Time.GetUtcNow());
     private int _count;
@@ -28,7 +35,8 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     public int Unwanted { get; set; }
 
     /// <summary>The batches and counts so far.</summary>
-    public PushedBatches Batches => new(_batches, _count, _batches.Sum(batch => (long)batch.BytesHeld), Unwanted);
+    public PushedBatches Batches =>
+        new(_batches, _count, _labelBytes + _batches.Sum(batch => (long)batch.BytesHeld), Unwanted);
 
     /// <summary>Returns the arrival time, plus a nanosecond for each call, because Loki deduplicates equal lines with
     /// equal timestamps.</summary>
@@ -42,7 +50,13 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
             && label.Value.Length > 0).Select(label => new Label(label.Key, label.Value)).ToList();
         if (shown.Count == 0) shown.Add(new Label(JobLabel, host.Id));
         if (tenant.Length > 0) shown.Add(new Label(TenantLabel, tenant));
-        return host.Labels.Of([.. shown]);
+        var stream = host.Labels.Of([.. shown]);
+        if (share is null || !_streams.Add(stream)) return stream;
+
+        var bytes = stream.EstimateBytes();
+        _labelBytes += bytes;
+        share.Add(bytes);
+        return stream;
     }
 
     public void Add(long timestamp, LabelSet labels, ReadOnlySpan<byte> line)
@@ -56,6 +70,7 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
             return;
         }
 
+        if (line.Length > LogBatch.ArenaDefault) share?.Add((long)line.Length * CleanGrowthMax);
         var room = batch.Reserve(line.Length * CleanGrowthMax).Span;
         FieldText.Clean(line, room, out var length);
         batch.Add(timestamp, labels, batch.Advance(length), length, resume: 0);
@@ -67,6 +82,7 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
         if (TextRepair.RepairUtf8(name) is { } validName) name = validName;
         if (TextRepair.RepairUtf8(value) is { } validValue) value = validValue;
         var batch = _last!;
+        if (value.Length > LogBatch.ArenaDefault) share?.Add((long)value.Length * LargeLineCopies);
         var room = batch.Reserve(PushRequestWriter.MetadataBytes(name.Length, value.Length)).Span;
         var written = PushRequestWriter.WriteMetadata(room, name, value);
         var at = batch.Advance(written);
@@ -88,6 +104,8 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant)
     private LogBatch StartBatch(int bytes)
     {
         if (_last is not null && PackedLines.IsWorthPacking(_last)) _batches[^1] = new PackedLines(_last);
+        if (_last is not null) share?.Add(_batches[^1].BytesHeld);
+        if (bytes > LogBatch.ArenaDefault) share?.Foresee((long)bytes * LargeLineCopies);
         _last = _last is null ? new LogBatch(Math.Max(bytes, FirstBytes), FirstLines) : new LogBatch();
         _batches.Add(_last);
         return _last;

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Otlp;
 
 namespace Weir.Node.Collect.Sources.Push;
 
@@ -92,6 +93,9 @@ internal sealed class ReceivedPush(
     /// <summary>The rejected streams, or null if all were accepted.</summary>
     public RefusedStreams? Refused { get; init; }
 
+    /// <summary>Splits the push's only batch, if that is an OTLP request which components will parse.</summary>
+    public ExportSplitter? Parts { get; init; }
+
     /// <summary>The push's state. Accessed only under the lock of <see cref="PushIntake"/>.</summary>
     public PushState State { get; set; }
 
@@ -116,6 +120,7 @@ internal sealed class ReceivedPush(
     /// <summary>Takes the next batch, or as many of its lines as may be sent now. The caller owns it.</summary>
     public IBatch TakeBatch(int linesMax)
     {
+        if (Parts is not null) return TakePart(Parts);
         var batch = _rest ?? batches[_taken++];
         _rest = null;
         if (batch.Count <= linesMax) return batch;
@@ -125,6 +130,17 @@ internal sealed class ReceivedPush(
 
     public void DisposeRest()
     {
-        while (HasRest) TakeBatch(int.MaxValue).Dispose();
+        _rest?.Dispose();
+        _rest = null;
+        while (HasRest) batches[_taken++].Dispose();
+    }
+
+    private TelemetryBatch TakePart(ExportSplitter parts)
+    {
+        var part = parts.Take();
+        if (parts.HasRest) return part;
+        var whole = batches[_taken++];
+        if (!ReferenceEquals(part, whole)) whole.Dispose();
+        return part;
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Prometheus;
@@ -22,7 +21,7 @@ internal sealed class SamplesRoutes(
     protected override PushedBatches Read(
         HttpRequest request, string tenant, string form, ReadOnlySpan<byte> body, PushShare share)
     {
-        var samples = new PushedSamples(series);
+        var samples = new PushedSamples(series, share);
         if (form == ReceiveHttpOptions.Version2)
             Unpack(body, share, unpacked => ReadVersion2(unpacked, samples, share));
         else Unpack(body, share, samples.Read);
@@ -62,11 +61,10 @@ internal sealed class SamplesRoutes(
 
     private void ReadVersion2(ReadOnlySpan<byte> request, PushedSamples samples, PushShare share)
     {
-        var converted = new ArrayBufferWriter<byte>(request.Length + 1);
         var bytesMax = _options().MessageSizeMax.Bytes;
-        if (!new SymbolRequest().TryConvert(request, converted, bytesMax, out var fault))
-            throw new PushException(fault);
-        share.Hold(request.Length + converted.WrittenCount * 2L);
-        samples.Read(converted.WrittenSpan);
+        if (new SymbolRequest().TryConvert(request, new PieceWriter(share, samples.Read), bytesMax, out var fault))
+            return;
+        samples.Discard();
+        throw new PushException(fault);
     }
 }

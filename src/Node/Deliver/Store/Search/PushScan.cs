@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Expressions.Entries;
@@ -142,7 +143,7 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
     {
         var text = Encoding.UTF8.GetString(labels);
         if (_known.TryGetValue(text, out var known)) return known;
-        if (_known.Count >= KnownMax) _known.Clear();
+        _known.MakeRoom(KnownMax);
         return _known[text] = PushDecoder.ParseLabels(text, labelSets) is { } stream && query.Filter.Selects(stream)
             ? ServiceName.AddTo(stream, labelSets) : null;
     }

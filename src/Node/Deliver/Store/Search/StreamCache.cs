@@ -2,6 +2,7 @@ using System.Text;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
+using Weir.Protocol.Collections;
 
 namespace Weir.Node.Deliver.Store.Search;
 
@@ -17,7 +18,7 @@ internal sealed class StreamCache<T>(LabelSets labelSets, Func<LabelSet, T> deri
     {
         var hash = TableHash.Of(text, 0);
         if (_known.TryGetValue(hash, out var known) && text.SequenceEqual(known.Text)) return known.Value;
-        if (_known.Count >= StreamsMax) _known.Clear();
+        _known.MakeRoom(StreamsMax);
         var value = derive(PushDecoder.ParseLabels(Encoding.UTF8.GetString(text), labelSets) ?? labelSets.Empty);
         _known[hash] = new Known(text.ToArray(), value);
         return value;

@@ -108,7 +108,10 @@ internal sealed class WriterServer : IAsyncDisposable
                 ClientCertificateValidation = (_, _, _) => true, // WriterDoor validates it
                 OnAuthenticate = (_, handshake) =>
                 {
-                    (handshake.CertificateChainPolicy, handshake.AllowTlsResume) = (NodeCertificates.NoChain, false);
+                    handshake.CertificateChainPolicy = NodeCertificates.NoChain;
+                    // Otherwise .NET creates an OpenSSL context of 12 KiB for each connection. Nodes never resume a
+                    // session, and WriterDoor checks the certificate of a resumed one like any other.
+                    handshake.AllowTlsResume = true;
                     handshake.ServerCertificateContext = keys.Certificate; // a key rotation replaces it
                 },
             });

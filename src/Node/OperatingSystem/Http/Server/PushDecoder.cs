@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
 
@@ -34,14 +35,14 @@ internal sealed class PushDecoder(LabelSets labelSets)
     /// <exception cref="PushException">The push is malformed; the message says how.</exception>
     public DecodedPush DecodeProtobuf(ReadOnlyMemory<byte> body)
     {
-        var request = ArrayPool<byte>.Shared.Rent(UnpackedLength(body.Span));
+        var request = BufferPool.Rent(UnpackedLength(body.Span));
         try
         {
             return Inspect(Unpack(body.Span, request), body);
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(request);
+            BufferPool.Return(request);
         }
     }
 

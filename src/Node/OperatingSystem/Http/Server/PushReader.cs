@@ -18,6 +18,7 @@ internal static class PushReader
     /// <param name="share">The share in which the body's memory is reserved before it is allocated.</param>
     /// <exception cref="PushException">The body is too large, or its compression is unsupported or invalid.</exception>
     /// <exception cref="PushesBusyException">Other pushes hold too much.</exception>
+    /// <exception cref="PushTooLargeException">The heap cannot hold the body.</exception>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(
         HttpContext context, long bytesMax, PushShare share, CancellationToken cancel)
     {
@@ -30,6 +31,7 @@ internal static class PushReader
             _ => throw new PushException($"Content-Encoding {encoding} is not supported: use gzip, deflate or none"),
         };
         var expected = source == context.Request.Body ? context.Request.ContentLength ?? bytesMax : bytesMax;
+        if (context.Request.ContentLength is { } declared && declared <= bytesMax) share.Expect(declared * Copies);
         byte[] body = [];
         var used = 0;
         try
@@ -40,9 +42,12 @@ internal static class PushReader
                     throw new PushException($"the push is larger than {bytesMax} bytes") { IsTooLarge = true };
                 if (used == body.Length) Grow(ref body, Math.Min(expected, bytesMax), share);
                 var read = await source.ReadAsync(body.AsMemory(used), cancel);
-                if (read == 0) return body.AsMemory(0, used);
+                if (read == 0) break;
                 used += read;
             }
+
+            share.Hold(body.Length);
+            return body.AsMemory(0, used);
         }
         catch (InvalidDataException malformed)
         {
@@ -70,6 +75,9 @@ internal static class PushReader
     private static void Grow(ref byte[] body, long bytesMax, PushShare share)
     {
         var bytes = (int)Math.Min(Math.Max(body.Length * 2L, BufferMin), bytesMax + 1);
+        // The last step takes what the heap has, so that doubling does not reject a body that fits.
+        var bytesLeft = share.BytesMax / Copies;
+        if (body.Length < bytesLeft) bytes = (int)Math.Min(bytes, bytesLeft);
         share.Hold((long)bytes * Copies);
         Array.Resize(ref body, bytes);
     }

@@ -1,8 +1,11 @@
 using System.IO.Compression;
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Weir.Node.Collect.Sources.Push;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Loki;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Memory;
 using Weir.Support;
 
@@ -54,18 +57,80 @@ public sealed class PushLimitsTests
     }
 
     [Fact]
-    public void A_push_that_would_exhaust_the_heap_is_rejected_even_when_alone()
+    [Provokes("listener.too_large_for_memory")]
+    public void A_push_that_would_exhaust_the_heap_is_rejected_for_good_with_the_memory_that_it_needs()
+    {
+        var faults = new List<Fault>();
+        using var share = new PushBudget(new SourceMemory(heapBytes: 96 * MiB).GetAccount("a"), faults.Add).Open();
+        share.Hold(64 * MiB);
+        Assert.Empty(faults);
+
+        Assert.Throws<PushTooLargeException>(() => share.Hold(80 * MiB));
+
+        var fault = Assert.Single(faults);
+        Assert.Equal(ListenerFaults.TooLargeForMemory, fault.Kind);
+        var heapBytes = long.Parse(fault["memory"], null) * 3 / 4;
+        using var later = new PushBudget(new SourceMemory(heapBytes).GetAccount("a")).Open();
+        later.Hold(80 * MiB);
+    }
+
+    [Fact]
+    public void A_push_that_fits_only_alone_is_put_off_and_a_small_one_passes()
+    {
+        var memory = new SourceMemory(heapBytes: 96 * MiB);
+        using var first = new PushBudget(memory.GetAccount("a")).Open();
+        using var second = new PushBudget(memory.GetAccount("b")).Open();
+        first.Hold(64 * MiB);
+
+        Assert.Throws<PushesBusyException>(() => second.Hold(40 * MiB));
+        second.Hold(MiB);
+        first.Dispose();
+        second.Hold(40 * MiB);
+    }
+
+    [Fact]
+    public async Task A_body_whose_declared_length_cannot_fit_is_not_read()
     {
         using var share = new PushBudget(new SourceMemory(heapBytes: 96 * MiB).GetAccount("a")).Open();
-        share.Hold(64 * MiB);
+        var context = new DefaultHttpContext();
+        context.Request.Body = new MemoryStream(new byte[100]);
+        context.Request.ContentLength = 60 * MiB;
 
-        Assert.Contains("memory limit", Assert.Throws<PushesBusyException>(() => share.Hold(80 * MiB)).Message);
+        await Assert.ThrowsAsync<PushTooLargeException>(() => PushReader.ReadAsync(context, 100 * MiB, share, default));
+
+        Assert.Equal(0, context.Request.Body.Position);
+    }
+
+    [Theory]
+    [InlineData("""{"streams":[{"stream":{"a":"b"},"values":[VALUES]}]}""")]
+    [InlineData("""{"streams":[{"values":[VALUES],"other":[1],"stream":{"a":"b"}}]}""")]
+    public void A_large_stream_in_JSON_is_converted_in_pieces_with_its_labels(string template)
+    {
+        var expected = Enumerable.Range(0, 20_000).Select(number => $"{number}".PadRight(100, '.')).ToList();
+        var json = template.Replace("VALUES", string.Join(',', expected.Select(line => $"[\"1\",\"{line}\"]")));
+        using var share = new PushBudget(100 * MiB).Open();
+        var pushed = new PushedLines(new RecordingHost("a"), new ApiSourceOptions(), tenant: "", share);
+        var pieceMax = 0;
+        var writer = new PieceWriter(share, piece =>
+        {
+            pieceMax = Math.Max(pieceMax, piece.Length);
+            pushed.Read(piece);
+        });
+
+        Assert.True(new JsonPush().TryConvert(Encoding.UTF8.GetBytes(json), writer, out _));
+
+        Assert.InRange(pieceMax, 1, MiB / 2);
+        Assert.Equal(
+            expected.Select(line => $$"""{a="b"} {{line}}"""),
+            pushed.Batches.Batches.Cast<LogBatch>().SelectMany(batch => batch.Entries.ToArray()
+                .Select(entry => $"{entry.Labels} {Encoding.UTF8.GetString(batch.Line(entry))}")));
     }
 
     [Fact]
     public void One_character_lines_take_about_the_size_of_their_push()
     {
-        var pushed = new PushedLines(new RecordingHost("a"), new ApiSourceOptions(), tenant: "");
+        using var share = new PushBudget(4 * MiB).Open();
+        var pushed = new PushedLines(new RecordingHost("a"), new ApiSourceOptions(), tenant: "", share);
 
         pushed.ReadRaw([.. Enumerable.Range(0, 2 * MiB).Select(at => "x\n"u8[at % 2])]);
 

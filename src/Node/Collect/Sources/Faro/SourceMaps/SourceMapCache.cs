@@ -6,6 +6,8 @@ namespace Weir.Node.Collect.Sources.Faro.SourceMaps;
 /// bounded. Thread-safe.</summary>
 internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents events, TimeProvider time) : IDisposable
 {
+    public const int UsualBytesMax = 128 * 1024 * 1024;
+
     /// <summary>Maximum number of entries, counting both maps and failed lookups.</summary>
     public const int EntriesMax = 1024;
 
@@ -32,7 +34,7 @@ internal sealed class SourceMapCache(SourceMapOptions options, SourceMapEvents e
     private int _waiting;
 
     /// <summary>Memory limit for all maps. The newest map is kept even if it exceeds the limit.</summary>
-    public long BytesMax { get; init; } = 128 * 1024 * 1024;
+    public long BytesMax { get; init; } = UsualBytesMax;
 
     /// <returns>The source maps that were available within <see cref="WaitMax"/>, by script URL.</returns>
     public async Task<IReadOnlyDictionary<string, SourceMap>> FindAsync(

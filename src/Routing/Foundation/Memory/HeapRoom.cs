@@ -1,0 +1,50 @@
+namespace Weir.Routing.Foundation.Memory;
+
+/// <summary>The part of the heap that load may fill, and the one rule for limits: a limit on a size or a number is the
+/// smaller of its setting and what fits into this room. Thread-safe.</summary>
+/// <param name="heapBytes">The most that the process can allocate.</param>
+/// <seealso href="docs/memory.md"/>
+internal sealed class HeapRoom(long heapBytes)
+{
+    /// <summary>The runtime's heap limit as a share of a container's memory limit.</summary>
+    private const double HeapShare = 0.75;
+
+    /// <summary>The rest of the heap is for batches on their way to the spool, and for garbage.</summary>
+    private const double RoomShare = 0.75;
+
+    /// <summary>The live heap of an idle node.</summary>
+    private const long IdleBytes = 8 * 1024 * 1024;
+
+    /// <summary>Suggested memory limits are multiples of this.</summary>
+    private const long SuggestionStep = 64 * 1024 * 1024;
+
+    private long _keptBytes;
+
+    public long BytesMax { get; } = Math.Max((long)(heapBytes * RoomShare) - IdleBytes, heapBytes / 2);
+
+    /// <summary>The memory of all tenants, connections and scraped series. They share the room, because one node
+    /// can have many destinations, listeners and targets.</summary>
+    public long KeptBytes => Volatile.Read(ref _keptBytes);
+
+    /// <summary>Returns the memory limit of a container or service that has this much room.</summary>
+    public static long GetMemoryLimitFor(long roomBytes) =>
+        (long)Math.Ceiling((roomBytes + IdleBytes) / RoomShare / HeapShare / SuggestionStep) * SuggestionStep;
+
+    /// <summary>Lowers a limit to the number of items that fit.</summary>
+    /// <param name="bytesEach">From <see cref="MemoryCosts"/>.</param>
+    public MemoryLimit Fit(int setting, long bytesEach) =>
+        new((int)Math.Min(Math.Max(BytesMax / bytesEach, 1), setting), setting, bytesEach);
+
+    /// <returns>False, with nothing changed, if the room is full.</returns>
+    public bool TryKeep(long bytes)
+    {
+        if (Interlocked.Add(ref _keptBytes, bytes) <= BytesMax) return true;
+        Free(bytes);
+        return false;
+    }
+
+    /// <summary>Counts memory that is granted even if the room is full.</summary>
+    public void Keep(long bytes) => Interlocked.Add(ref _keptBytes, bytes);
+
+    public void Free(long bytes) => Interlocked.Add(ref _keptBytes, -bytes);
+}

@@ -1,0 +1,44 @@
+namespace Weir.Routing.Foundation.Memory;
+
+/// <summary>The heap that one item takes, in bytes. <see cref="HeapRoom"/> derives the limits from these
+/// figures.</summary>
+/// <seealso href="docs/memory.md"/>
+internal static class MemoryCosts
+{
+    /// <summary>A tenant's builder, lane and metrics, for each endpoint.</summary>
+    public const int Tenant = 57 * 1024;
+
+    /// <summary>An HTTP/1.1 connection with an unfinished request.</summary>
+    public const int Connection = 24 * 1024;
+
+    /// <summary>What HTTP/2 adds to a connection.</summary>
+    public const int Http2 = 24 * 1024;
+
+    /// <summary>What TLS adds to a connection. OpenSSL allocates it outside the heap, but within the memory
+    /// limit.</summary>
+    public const int Tls = 56 * 1024;
+
+    /// <summary>A scrape target with its connection and a few series.</summary>
+    public const int Target = 16 * 1024;
+
+    public const int ScrapedSeries = 320;
+
+    /// <summary>A pushed series in the caches of its receiver, of a relabeling component and of its destination. It is
+    /// twice the measured figure, so that caches leave half of the room to requests.</summary>
+    public const int CachedSeries = 1300;
+
+    /// <summary>A series of <c>otelcol.connector.spanmetrics</c>, with its copy in a report.</summary>
+    public const int SpanSeries = 1400;
+
+    /// <summary>An edge of <c>otelcol.connector.servicegraph</c>, with its copy in a report.</summary>
+    public const int GraphEdge = 2400;
+
+    /// <summary>A series of <c>stage.metrics</c> with its labels.</summary>
+    public const int StreamSeries = 900;
+
+    /// <summary>One line of such a series in a response of <c>/metrics</c>.</summary>
+    public const int ExposedLine = 500;
+
+    /// <summary>One byte of an OTLP request that a processor has parsed and changed.</summary>
+    public const int ParsedByte = 36;
+}
