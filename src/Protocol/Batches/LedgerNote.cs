@@ -26,7 +26,7 @@ public static class LedgerOutcome
     public const string Delivered = "delivered";
 
     /// <summary>The lines also count as delivered, but the endpoint's response does not prove it.</summary>
-    internal const string Unverified = "unverified";
+    public const string Unverified = "unverified";
 
     /// <summary>The broker has accepted the lines.</summary>
     public const string HandedOver = "handed over";

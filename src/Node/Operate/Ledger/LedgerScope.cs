@@ -1,3 +1,4 @@
+using Weir.Node.Operate.Requests;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Foundation.Ports;
 

@@ -12,6 +12,7 @@ using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Delivery.Ledger;
 using Weir.Routing.Expressions.Filters;
 using Weir.Routing.Foundation.Ports;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Operate.Ledger;
 

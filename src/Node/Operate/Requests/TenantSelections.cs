@@ -1,6 +1,7 @@
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Cluster;
 using Weir.Routing.Delivery;
+using Weir.Routing.Delivery.Lanes;
 
 namespace Weir.Node.Operate.Requests;
 

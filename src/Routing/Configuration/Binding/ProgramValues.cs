@@ -27,7 +27,7 @@ public static class ProgramValues
         TimeSpan duration => new StringValue(GoDuration.Format(duration)),
         ByteSize size => new StringValue(size.ToString()),
         Enum word => new StringValue(EnumSpelling.Of(word)),
-        Dictionary<string, string> labels => new ObjectValue(labels),
+        Dictionary<string, string> labels => ObjectValue.WrapLabels(labels),
         IDictionary map => OfMap(map),
         IList list => new ArrayValue([.. list.Cast<object?>().Select(ToValue)]),
         IEnumerable items when IsPlainCollection(items) => ValueTypes.MapElement(items.GetType()) is null

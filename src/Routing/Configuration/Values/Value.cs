@@ -130,10 +130,14 @@ public sealed class ObjectValue : Value
         }
     }
 
+    private ObjectValue()
+    {
+    }
+
     /// <summary>Wraps a map of strings without copying it. Thousands of targets pass from one component to the next
     /// this way.</summary>
     /// <param name="labels">Must never change.</param>
-    internal ObjectValue(Dictionary<string, string> labels) => Labels = labels;
+    internal static ObjectValue WrapLabels(Dictionary<string, string> labels) => new() { Labels = labels };
 
     /// <inheritdoc/>
     public override ValueKind Kind => ValueKind.Object;
@@ -147,7 +151,7 @@ public sealed class ObjectValue : Value
         : Names.Select(name => KeyValuePair.Create(name, _byName[name]));
 
     /// <summary>The wrapped map, or null if the object has fields of its own.</summary>
-    internal Dictionary<string, string>? Labels { get; }
+    internal Dictionary<string, string>? Labels { get; private init; }
 
     /// <returns>False when there is no such field.</returns>
     public bool TryGet(string name, [NotNullWhen(true)] out Value? value)

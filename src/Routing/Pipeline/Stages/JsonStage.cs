@@ -211,8 +211,10 @@ internal sealed class JsonStage(JsonPlan plan) : Stage
         foreach (var (slot, search, leaf) in plan.Searches)
         {
             result.ResetWrittenCount();
-            var json = SelectJson(batch, input, leaf < 0 ? null : tokens[leaf]);
-            if (!search.TryEvaluate(json, result, out var kind, out _)) continue;
+            var member = leaf < 0 ? (JsonToken?)null : tokens[leaf];
+            var isMissing = member?.Kind == JsonTokenKind.Missing;
+            var json = isMissing ? default : SelectJson(batch, input, member);
+            if (!search.TryEvaluate(isMissing ? "null"u8 : batch.Text(json), result, out var kind, out _)) continue;
             var start = batch.Lines.Append(result.WrittenSpan);
             batch.Set(entry, slot, kind is JmesKind.Array or JmesKind.Object
                 ? JsonValues.Container(batch, start, result.WrittenCount)
@@ -221,19 +223,18 @@ internal sealed class JsonStage(JsonPlan plan) : Stage
     }
 
     /// <param name="member">The token of the member that an expression reads, or null for the whole input.</param>
-    private static ReadOnlySpan<byte> SelectJson(StageBatch batch, ExtractedValue input, JsonToken? member)
+    private static ExtractedValue SelectJson(StageBatch batch, ExtractedValue input, JsonToken? member)
     {
         if (member is { } token)
         {
-            if (token.Kind == JsonTokenKind.Missing) return "null"u8;
             var quote = token.Kind == JsonTokenKind.String ? 1 : 0; // the range of a string excludes its quotes
             input = ExtractedValue.Text(input.Start + token.Start - quote, token.Length + 2 * quote);
         }
 
         // Rewrite JSON that has raw control characters in canonical form, because the JMESPath evaluator rejects them.
         if (batch.Text(input).TrimEnd("\r\n"u8).ContainsAnyInRange((byte)0, (byte)0x1F))
-            input = JsonValues.Container(batch, input.Start, input.Length);
-        return batch.Text(input);
+            return JsonValues.Container(batch, input.Start, input.Length);
+        return input;
     }
 
     internal static ExtractedKind KindOf(JmesKind kind) => kind switch

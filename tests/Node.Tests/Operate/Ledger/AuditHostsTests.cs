@@ -26,7 +26,7 @@ public sealed class AuditHostsTests
     [InlineData(HostStatus.Alive, -48, 9, 2, 4, false)] // a restart
     [InlineData(HostStatus.Alive, -48, 9, -9, -3, false)]
     [InlineData(HostStatus.Alive, -48, 9, 7, 9, false)]
-    public void A_host_is_named_if_it_should_have_collected_and_did_not(
+    internal void A_host_is_named_if_it_should_have_collected_and_did_not(
         HostStatus status, int joined, int lastSeen, int absentFrom, int absentUntil, bool isNamed)
     {
         var host = new InventoryHost("id", "web", status, Midnight.AddHours(lastSeen), 0)
