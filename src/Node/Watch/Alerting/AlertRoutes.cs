@@ -145,10 +145,10 @@ internal sealed class AlertRoutes(Func<AlertService?> getService) : IAdminRoutes
                 return RejectAsync(context, "expected LABEL=VALUE with each label once, such as node=web-3");
         }
 
-        var id = RandomNumberGenerator.GetHexString(8, lowercase: true);
-        if (!service.State.TryAddSilence(id, silence))
-            return RejectAsync(context, $"there are {AlertLimits.SilencesMax} silences: end some first");
-        return AdminServer.JsonAsync(context, Describe(id, silence));
+        var stored = service.State.AddOrExtendSilence(RandomNumberGenerator.GetHexString(8, lowercase: true), silence);
+        return stored is var (id, record)
+            ? AdminServer.JsonAsync(context, Describe(id, record))
+            : RejectAsync(context, $"there are {AlertLimits.SilencesMax} silences: end some first");
     }
 
     private static Task UnsilenceAsync(HttpContext context, AlertService service)

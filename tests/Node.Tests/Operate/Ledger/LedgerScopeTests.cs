@@ -10,6 +10,7 @@ using Weir.Node.OperatingSystem.Logging;
 using Weir.Node.Tests.Fleet.Cluster;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Support;
 
 namespace Weir.Node.Tests.Operate.Ledger;

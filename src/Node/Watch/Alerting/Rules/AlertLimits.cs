@@ -81,6 +81,9 @@ internal static class AlertLimits
 
     public const int SilencesMax = 1000;
 
+    /// <summary>A silence that would end at most this much later than an equal one is a repeated request.</summary>
+    public const long SameSilenceMs = 10 * TimeSpan.MillisecondsPerSecond;
+
     /// <summary>The limit on tenants of one node or counter.</summary>
     public const int TenantsMax = 1000;
 

@@ -189,6 +189,22 @@ internal sealed class AlertState
         }
     }
 
+    /// <summary>Adds a silence, unless one with the same labels lasts about as long or longer. A shorter one is
+    /// replaced, because replication can only bring the end of a silence forward.</summary>
+    /// <returns>The silence that applies; null at the limit of silences.</returns>
+    public (string Id, SilenceRecord Silence)? AddOrExtendSilence(string id, SilenceRecord silence)
+    {
+        lock (_gate)
+        {
+            var (knownId, known) = _memory.Snapshot.Silences.FirstOrDefault(
+                other => other.Value.EndsAt > silence.StartsAt && other.Value.Matchers.Equals(silence.Matchers));
+            if (known?.EndsAt + AlertLimits.SameSilenceMs >= silence.EndsAt) return (knownId, known!.Clone());
+            if (!TryAddSilence(id, silence)) return null;
+            if (known is not null) EndSilence(knownId, silence.StartsAt);
+            return (id, silence);
+        }
+    }
+
     /// <returns>False at the limit of silences.</returns>
     public bool TryAddSilence(string id, SilenceRecord silence)
     {
