@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Weir.Node.Operate.DeadLetters;
 using Weir.Node.Operate.Ledger;
 using Weir.Node.Operate.Monitoring;
+using Weir.Node.Operate.Nodes;
 using Weir.Node.Operate.Requests;
 using Weir.Node.Operate.Search;
 using Weir.Node.OperatingSystem.Logging;
@@ -69,6 +70,7 @@ internal sealed class NodeService(
                 Request.WhatOneofCase.DiscardStreams => await DiscardAsync(request.DiscardStreams),
                 Request.WhatOneofCase.MoveTenant => Answer(await MoveAsync(request.MoveTenant)),
                 Request.WhatOneofCase.RetryLane => Answer(Retry(request.RetryLane)),
+                Request.WhatOneofCase.ResumeLane => Resume(request.ResumeLane),
                 Request.WhatOneofCase.RestartFile => Restart(request.RestartFile),
                 Request.WhatOneofCase.SearchLines when searches is not null =>
                     await searches.AnswerAsync(self.Name, request.SearchLines, cancel),
@@ -93,6 +95,12 @@ internal sealed class NodeService(
         foreach (var lane in accepted) delivery.Pauses.Retry(lane);
         delivery.DeadLetters.NoteEndpointsChanged();
         return new LaneRetryAnswer(hasWaited, HasAccepted: accepted.Count > 0);
+    }
+
+    private NodeAnswer Resume(string lane)
+    {
+        if (delivery.Pauses.IsPaused(lane)) delivery.Pauses.TrySet(lane, isPaused: false);
+        return Answer(new LanePaused(lane, IsPaused: false));
     }
 
     private NodeAnswer Drain()

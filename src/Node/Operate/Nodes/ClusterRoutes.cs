@@ -13,10 +13,6 @@ namespace Weir.Node.Operate.Nodes;
 /// <param name="Error">Empty if the request to the writer succeeded.</param>
 internal sealed record WriterRebalanced(string Node, int GivenBack, string Error);
 
-/// <param name="UnreachedWriters">The names of the writers that may be running but are unreachable from this
-/// node.</param>
-internal sealed record LanePaused(string Lane, bool IsPaused, IReadOnlyList<string>? UnreachedWriters = null);
-
 /// <summary>The response to a lane's <c>retry</c> or <c>accept</c> request.</summary>
 /// <param name="Nodes">The names of the nodes that retry immediately, or that have accepted the endpoint's response.
 /// The others had nothing to retry or accept.</param>
@@ -54,10 +50,6 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
             "drainNode", "Let a node deliver its backlog and exit", typeof(DrainAnswer)));
         routes.MapPost("/api/v1/shards/rebalance", RebalanceAsync).Describe(static () => new(
             "rebalanceShards", "Rebalance the shard queues of a RabbitMQ fleet", typeof(List<WriterRebalanced>)));
-        routes.MapPost("/api/v1/lanes/{id}/pause", context => PauseAsync(context, isPaused: true))
-            .Describe(static () => new("pauseLane", "Pause a lane", typeof(LanePaused)));
-        routes.MapPost("/api/v1/lanes/{id}/resume", context => PauseAsync(context, isPaused: false))
-            .Describe(static () => new("resumeLane", "Resume a paused lane", typeof(LanePaused)));
         routes.MapPost("/api/v1/lanes/{id}/retry", context => RetryAsync(context, acceptsAnswer: false))
             .Describe(static () => new(
                 "retryLane", "Retry a lane without waiting for its backoff", typeof(LaneRetried)));
@@ -147,23 +139,4 @@ internal sealed class ClusterRoutes(Participation cluster, Func<WriterMembership
 
         bool IsDone(LaneRetryAnswer answer) => acceptsAnswer ? answer.HasAccepted : answer.HasWaited;
     }
-
-    private async Task PauseAsync(HttpContext context, bool isPaused)
-    {
-        var id = Id(context);
-        var roster = Roster.Read(cluster.Members);
-        if (LanesOf(id, roster).Count == 0 && !cluster.Pauses.All.Any(pause => pause.Lane == id))
-            await UnknownAsync(context, id, roster);
-        else if (!cluster.TryPause(id, isPaused))
-            await AdminServer.TextAsync(context, StatusCodes.Status409Conflict,
-                "too many lanes are paused: resume some of them");
-        else await AdminServer.JsonAsync(context, new LanePaused(id, isPaused, ListUnreachedWriters(roster)));
-    }
-
-    private static List<string> ListUnreachedWriters(Roster roster) =>
-    [
-        .. roster.Nodes.Where(node => node.IsWriter && node.Condition != MemberCondition.Alive)
-            .Where(node => node.Absence?.Status is not (HostStatus.Stopped or HostStatus.Retired))
-            .Select(node => roster.Names.Of(node.Id)).Order(StringComparer.Ordinal),
-    ];
 }

@@ -320,7 +320,8 @@ internal static class LanesCommand
             var done = await client.PostAsync<LanePaused>(
                 $"/api/v1/lanes/{Uri.EscapeDataString(lane)}/{verb}", null, token);
             var unreached = done.UnreachedWriters ?? [];
-            var paused = unreached.Count == 0 ? "paused on all nodes" : "paused";
+            var paused = done.Host is not null ? $"paused on {done.Host} only"
+                : unreached.Count == 0 ? "paused on all nodes" : "paused";
             client.Output.WriteLine($"lane {done.Lane} is {(done.IsPaused ? paused : "resumed")}");
             // The response does not say whether the change is stored.
             DecisionWarnings.WarnIfIncomplete(client, isStored: true, unreached, "keeps the lane's former state");

@@ -18,7 +18,7 @@ internal sealed class NodesFeature : Feature
 
     public override IEnumerable<IAdminRoutes> CreateFleetRoutes(FleetContext fleet) =>
         [
-            new ClusterRoutes(fleet.Cluster, fleet.ReadMembership),
+            new ClusterRoutes(fleet.Cluster, fleet.ReadMembership), new PauseRoutes(fleet.Cluster),
             new BacklogRoutes(fleet.Cluster, fleet.Directories), new FileRoutes(fleet.Cluster),
             new ReceiverRoutes(fleet.Cluster, fleet.Delivery, fleet.Time),
         ];

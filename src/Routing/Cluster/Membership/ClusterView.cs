@@ -15,6 +15,8 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
     /// <summary>The most shards that a cluster can have. A larger count in a node's report is capped at this.</summary>
     private const int ShardsMax = 4096;
 
+    private static readonly TimeSpan ResumeShownWithin = TimeSpan.FromSeconds(2);
+
     private readonly Member[] _live = [.. members.Where(member => member.IsShown)];
 
     // The writers' errors by lane id. They are shown for the hosts' lanes, because a host is told only that its lane
@@ -174,14 +176,16 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
         var fault = ReadFault(lane);
         var onWriter = LaneErrors.IsWithheld(fault) ? _causes[id].FirstOrDefault() : null;
         var endpoint = DisplayUrl.ShowEndpoint(lane.Endpoint);
+        var pausedOn = FindPause(id, lane);
         return new LaneView(
             id, member.Id, lane.Destination, endpoint, lane.PushedAs, lane.Partition, lane.State,
-            pauses.IsPaused(id), lane.BacklogFragments, lane.BacklogBytes, Seconds(lane.OldestAgeMs),
+            pausedOn != PausePlace.None, lane.BacklogFragments, lane.BacklogBytes, Seconds(lane.OldestAgeMs),
             lane.InFlightFragments, double.IsFinite(lane.BytesPerSecond) ? Math.Round(lane.BytesPerSecond, 1) : 0,
             (onWriter?.Lane ?? lane).LastError, lane.NextAttemptAtMs > 0 ? TimeOf(lane.NextAttemptAtMs) : null)
         {
             Fault = onWriter is null ? fault : ReadFault(onWriter.Lane)?.With("writer", onWriter.Writer),
             Trend = (LagTrend)lane.LagTrend,
+            PausedOn = pausedOn,
             IsWriterError = LaneErrors.IsWithheld(fault),
             RefusedEntries = lane.RefusedEntries,
             RefusedLately = lane.RefusedLately,
@@ -195,6 +199,19 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
             Key = new LaneKey(
                 lane.Destination, lane.SpooledAs is "" ? lane.Endpoint : lane.SpooledAs, lane.Tenant, lane.Partition),
         };
+    }
+
+    private PausePlace FindPause(string id, Protocol.Cluster.LaneState lane)
+    {
+        if (lane.IsPausedOnHost) return PausePlace.Host;
+        if (pauses.IsPaused(id)) return PausePlace.Here;
+
+        // A host knows of the writers' pauses only through the answers to its offers. The state of a lane also lags
+        // behind a resume on the host itself.
+        var isHost = members is [{ IsWriter: false, State.Broker: null } self]
+            && !pauses.HasChangedSince(id, self.LastSeen - ResumeShownWithin);
+        return isHost && LaneStates.Parse(lane.State) == Delivery.Lanes.LaneState.Paused
+            ? PausePlace.Writers : PausePlace.None;
     }
 
     private DestinationView Describe(string id, LaneView[] lanes, ShardView[] shards)

@@ -76,6 +76,8 @@ public sealed record LaneView(
 
     internal LagTrend Trend { get; init; }
 
+    internal PausePlace PausedOn { get; init; }
+
     /// <summary>The fault behind <see cref="LastError"/>; null if there is none.</summary>
     internal Fault? Fault { get; init; }
 
@@ -108,6 +110,21 @@ public sealed record LaneView(
 
     /// <summary>The lane's key in the spool of its node.</summary>
     internal LaneKey Key { get; init; }
+}
+
+/// <summary>Where an operator has paused a lane, as the answering node sees it.</summary>
+internal enum PausePlace : byte
+{
+    None,
+
+    /// <summary>On the answering node, or on a node with which it shares its pauses.</summary>
+    Here,
+
+    /// <summary>On the lane's host. The answering node is a writer.</summary>
+    Host,
+
+    /// <summary>On the writers. The answering node is a host, which cannot lift the pause.</summary>
+    Writers,
 }
 
 /// <summary>The heavy streams of one service in a lane.</summary>

@@ -72,7 +72,7 @@ internal sealed class LaneProblems : IProblemKind
     private static Problem Find(ClusterFacts facts, LaneView[] parts)
     {
         var lane = parts.MaxBy(part => (
-            part.KnownState == LaneState.Misconfigured, part.RefusedLately > 0,
+            part.IsPaused, part.KnownState == LaneState.Misconfigured, part.RefusedLately > 0,
             part.KnownState == LaneState.Retrying, !part.Key.IsSetAside, part.LagSeconds))!;
         var oldest = TimeSpan.FromSeconds(parts.Max(part => part.LagSeconds));
         var fault = Judge(lane, parts.Any(IsStuck), parts.Sum(part => part.RefusedLately)) with { Subject = lane.Id };
@@ -136,7 +136,8 @@ internal sealed class LaneProblems : IProblemKind
 
     private static Fault Judge(LaneView lane, bool isStuck, long rejected) => (lane.KnownState, lane.Fault) switch
     {
-        _ when lane.IsPaused => LaneFaults.Paused.Create(),
+        _ when lane.IsPaused => LaneFaults.Paused.Create()
+            .With("on_host", lane.PausedOn == PausePlace.Host).With("on_writers", lane.PausedOn == PausePlace.Writers),
         (LaneState.Orphaned, _) => LaneErrors.CreateOrphaned(lane.Id, lane.Endpoint),
         (LaneState.Misconfigured, { } fault) => fault with { Level = FaultLevel.Error },
         (LaneState.Retrying, { } fault) =>

@@ -1,12 +1,13 @@
 using Weir.Protocol.Cluster;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Cluster.Membership;
+using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Cluster.Writers;
 
 /// <summary>Restricts the messages of hosts. A host may report only on itself, under its enrolled name. It cannot query
-/// other nodes, read their lines, pause a lane or pose as a writer.</summary>
+/// other nodes, read their lines, pause their lanes or pose as a writer.</summary>
 internal static class HostRights
 {
     private static readonly Refusal OtherId = Refusals.Of("other_name",
@@ -54,6 +55,13 @@ internal static class HostRights
         state.Roles.Add(NodeSelf.Agent);
         state.GrantedTenants.Clear();
         state.GrantedTenants.Add(host.Tenants);
+        var paused = state.Pauses.Where(pause => pause.IsPaused).Select(pause => pause.Lane).ToHashSet();
+        foreach (var lane in state.Lanes)
+        {
+            lane.IsPausedOnHost =
+                paused.Count > 0 && paused.Contains(LanePauses.IdOf(lane.Destination, lane.Endpoint, lane.Tenant));
+        }
+
         state.Pauses.Clear();
         state.Shards.Clear();
         state.ConfiguredLanes.Clear();

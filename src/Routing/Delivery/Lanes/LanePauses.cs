@@ -55,6 +55,11 @@ public sealed class LanePauses(TimeProvider time)
 
     public bool IsPaused(string lane) => Volatile.Read(ref _paused).Contains(lane);
 
+    public bool HasChangedSince(string lane, DateTimeOffset since)
+    {
+        lock (_gate) return _all.GetValueOrDefault(lane)?.ChangedAt > since;
+    }
+
     /// <summary>Pauses or resumes a lane at an operator's request.</summary>
     /// <returns>False if <see cref="LanesMax"/> other lanes are already paused.</returns>
     public bool TrySet(string lane, bool isPaused)

@@ -86,8 +86,9 @@ internal static class LaneFaults
     public static readonly FaultKind Paused = new("lane.paused", FaultLevel.Warning)
     {
         Meaning = "The lane is paused and has a backlog.",
-        Cause = "an operator paused this lane",
-        Remedy = "`weir lanes resume {subject}`",
+        Cause = "an operator paused this lane[[{on_host:if} on its host]][[{on_writers:if} on the writers]]",
+        Remedy = "[[{on_writers:unless}`weir lanes resume {subject}`]]"
+            + "[[{on_writers:if}resume it there: @" + AskAWriter + "]]",
         Runbook = Late,
     };
 
