@@ -62,13 +62,15 @@ internal static class LanesCommand
             new Column("state") { IsWhole = true }, "waiting", new Column("bytes") { LeftOut = 4 }, "lag",
             new Column("rate") { LeftOut = 6 }, new Column("next attempt") { LeftOut = 2 },
             new Column("refused") { LeftOut = 8 }, new Column("last error") { Wanted = 30 });
-        foreach (var lane in lanes)
+        foreach (var (lane, more) in screen.Width is null ? lanes.Select(lane => (lane, 0)) : FoldEmpty(lanes))
         {
+            var node = more > 0 ? $"{names.Of(lane.Node)} and {more} more" : names.Of(lane.Node);
+
             // In a pipe, put log storms in the last column, because scripts read each output line as a lane.
             var storms = screen.Width is null ? DescribeStorms(lane, names) : [];
             var remarks = string.Join("; ", storms.Prepend(lane.LastError).Where(text => text.Length > 0));
             table.Add(
-                lane.Id, names.Of(lane.Node), lane.Destination, lane.Endpoint, lane.Tenant,
+                lane.Id, node, lane.Destination, lane.Endpoint, lane.Tenant,
                 lane.Partition < 0 ? "set aside" : Readable.Count(lane.Partition), StateOf(lane),
                 Readable.Count(lane.BacklogFragments), Readable.Bytes(lane.BacklogBytes),
                 Readable.Duration(lane.LagSeconds), $"{Readable.Bytes(lane.BytesPerSecond)}/s",
@@ -78,6 +80,15 @@ internal static class LanesCommand
 
         table.Print(screen);
     }
+
+    /// <summary>Keeps one row for all nodes on which a lane has nothing to show.</summary>
+    /// <returns>Each row with the number of further nodes that it stands for.</returns>
+    private static IEnumerable<(LaneView Lane, int More)> FoldEmpty(IEnumerable<LaneView> lanes) =>
+        from lane in lanes
+        let isEmpty = lane is { BacklogFragments: 0, BytesPerSecond: 0, RefusedEntries: 0, LastError: "" }
+        group lane by isEmpty ? (lane.Id, lane.IsPaused ? "paused" : lane.State, 0)
+            : (lane.Id, lane.Node, lane.Partition) into rows
+        select (rows.First(), rows.DistinctBy(lane => lane.Node).Count() - 1);
 
     /// <summary>Prints the unit of the column "waiting", and the backlog in entries if that is known.</summary>
     public static void ExplainWaiting(long? entries, Screen screen)

@@ -63,7 +63,8 @@ internal static class NodesCommand
             table.Add(
                 names.Of(member.Id), StateOf(member, isPiped), string.Join(',', member.Roles),
                 member.Version.Length > 0 ? member.Version : "-",
-                LastSeen(member, now), Readable.Duration(member.UptimeSeconds), Readable.Count(member.Shards),
+                LastSeen(member, now), Readable.Duration(member.UptimeSeconds),
+                isPiped || member.Broker is not null ? Readable.Count(member.Shards) : "",
                 Readable.Bytes(member.Spool?.Bytes ?? 0), ShareOf(member.Spool),
                 Readable.Count(member.Spool?.DeadLetters ?? 0), Readable.Duration(member.ReadLagSeconds),
                 Readable.Count(member.UncleanRestarts), HealthOf(member));
@@ -163,15 +164,17 @@ internal static class NodesCommand
     public static bool IsLive(MemberView member) =>
         member.Condition is MemberCondition.Alive or MemberCondition.Late;
 
-    /// <param name="isPiped">If true, the state has the same name as in the JSON output, for scripts.</param>
+    /// <summary>Names the state of a node. An absent host has the same word as in <c>weir cluster hosts</c>.</summary>
+    /// <param name="isPiped">If true, a lost writer is "gone", as in the JSON output.</param>
     public static Cell StateOf(MemberView member, bool isPiped = false) => member.Condition switch
     {
         MemberCondition.Alive when member.IsDraining => new Cell("draining", Tone.Warning),
         MemberCondition.Alive => "alive",
         MemberCondition.Late => new Cell("late", Tone.Warning),
-        MemberCondition.Gone => new Cell(IsLostWriter(member) && !isPiped ? "unreachable" : "gone", Tone.Bad),
+        MemberCondition.Gone when IsLostWriter(member) => new Cell(isPiped ? "gone" : "unreachable", Tone.Bad),
+        MemberCondition.Gone => new Cell(member.AbsentState, Tone.Bad),
         MemberCondition.Unknown => new Cell("unknown", Tone.Warning),
-        _ => "left",
+        _ => member.AbsentState,
     };
 
     private static bool IsLostWriter(MemberView member) =>

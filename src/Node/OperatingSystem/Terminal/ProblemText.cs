@@ -46,7 +46,10 @@ internal static class ProblemText
         var node = problem.MoreNodes > 0 ? $"{problem.Node} and {problem.MoreNodes} more" : problem.Node;
         var since = problem.Since is { } at && now > at ? $", for {Readable.Duration((now - at).TotalSeconds)}" : "";
         var code = problem.Code.Length > 0 ? $" [{problem.Code}]" : "";
-        var subject = screen.Width is null ? problem.Subject : problem.Title ?? problem.Subject;
+
+        // The title of a problem about a node only repeats the node's name.
+        var subject = screen.Width is null || problem.Subject == "node" ? problem.Subject
+            : problem.Title ?? problem.Subject;
         var heading = $"{(node.Length > 0 ? $"{node}: " : "")}{subject}{since}{code}";
         if (problem.Level == ProblemLevel.Ok) screen.WriteWrapped($"Note: {heading}");
         else screen.WriteWrapped(heading, ToneOf(problem.Level));

@@ -31,6 +31,10 @@ public sealed record MemberView(
     /// <summary>Whether the node has stopped and is not expected back.</summary>
     public bool IsRetired { get; init; }
 
+    /// <summary>The word for an absent node's state in the list of hosts, such as missing or stopped.</summary>
+    internal string AbsentState =>
+        IsRetired ? "retired" : Condition == MemberCondition.Left ? "stopped" : "missing";
+
     /// <summary>Whether the node is absent, and <c>weir status</c> reports that as a problem.</summary>
     public bool IsAbsenceProblem { get; init; }
 }

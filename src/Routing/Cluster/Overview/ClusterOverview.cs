@@ -78,7 +78,7 @@ public sealed record ClusterOverview(
         if (facts.IsSettling) sentence += " This writer has just started, and may not know of absent nodes yet.";
         return new ClusterOverview(
             name, now, problems.Count > 0 ? problems[0].Level : ProblemLevel.Ok, sentence,
-            Present(problems), RatesOf(facts), waiting)
+            Present([.. Outages.Merge(problems)]), RatesOf(facts), waiting)
         {
             Lines = lines is null ? null
                 : new CountedLines(lines.Since, lines.Until, lines.AddUp()) { Signals = lines.Signals },

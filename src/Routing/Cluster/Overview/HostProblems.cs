@@ -15,8 +15,10 @@ internal sealed class HostProblems : IProblemKind
             .WithPositive("dead_letters", host.Remainder?.DeadLetters ?? 0)
             .WithPositive("held_lines", host.Remainder?.HeldLines ?? 0)
             .WithPositive("lag", host.Remainder?.LagSeconds ?? 0).With("error", host.StartError),
-        facts.Names.Of(host.Id) is var shown && shown != host.Id ? shown : host.Name, "node", $"nodes/{host.Id}",
-        host.LastSeen));
+        GetName(facts, host), "node", $"nodes/{host.Id}", host.LastSeen) with
+    {
+        Title = $"{(host.IsWriter ? "writer" : "host")} {GetName(facts, host)}",
+    });
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found)
     {
@@ -36,6 +38,12 @@ internal sealed class HostProblems : IProblemKind
         var left = facts.AbsentHosts.Any(host => host.Remainder is not null) ? "undelivered data" : "a backlog";
         return stopped == 0 ? missing
             : $"{Amount.Of(stopped, "host")} stopped with {left}{(stopped < found.Count ? $", and {missing}" : "")}";
+    }
+
+    private static string GetName(ClusterFacts facts, InventoryHost host)
+    {
+        var shown = facts.Names.Of(host.Id);
+        return shown != host.Id ? shown : host.Name;
     }
 
     private static FaultKind GetKind(InventoryHost host) => host.Status switch

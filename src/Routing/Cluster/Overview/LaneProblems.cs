@@ -91,6 +91,7 @@ internal sealed class LaneProblems : IProblemKind
         var reloadsWriters = lane.IsWriterError || (hasWriters && lane.RefusedLately > 0);
         return problem.WithRemedy(remedy with { ReloadsWriters = reloadsWriters }) with
         {
+            Lane = lane,
             Title = $"delayed delivery to {NameEndpoint(lane)}",
             Cause = problem.Cause + FaultText.Render(LaneFaults.Consequences, fault),
             Nodes = [.. parts.Select(part => facts.Names.Of(part.Node))],
@@ -150,7 +151,7 @@ internal sealed class LaneProblems : IProblemKind
         _ => LaneFaults.Behind.Create().With("rate", (long)lane.BytesPerSecond),
     };
 
-    private static string NameEndpoint(LaneView lane)
+    public static string NameEndpoint(LaneView lane)
     {
         // Weir's own endpoint names are shown as "the broker" and "the writers".
         var endpoint = lane.Endpoint is LaneKey.Broker or LaneKey.Writers

@@ -14,7 +14,10 @@ internal sealed class NodeProblems : IProblemKind
         .Select(member => Problem.Create(
             NodeFaults.Silent.Create().WithPositive("backlog", SumBacklog(member))
                 .With("id", facts.HasBroker ? null : member.Id).With("address", facts.FindWriterAddress(member.Id)),
-            facts.Names.Of(member.Id), "node", $"nodes/{member.Id}", member.LastSeen));
+            facts.Names.Of(member.Id), "node", $"nodes/{member.Id}", member.LastSeen) with
+        {
+            Title = $"{(member.IsWriter ? "writer" : "host")} {facts.Names.Of(member.Id)}",
+        });
 
     public string Describe(ClusterFacts facts, IReadOnlyList<Problem> found) =>
         found.All(problem => problem.Fault!["address"].Length > 0)

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+using Weir.Routing.Cluster.Membership;
 using Weir.Routing.Foundation.Faults;
 
 namespace Weir.Routing.Cluster.Overview;
@@ -39,6 +41,13 @@ public sealed record Problem(
 
     /// <summary>The number of further nodes that have the same problem.</summary>
     public int MoreNodes { get; init; }
+
+    /// <summary>The first tenants that an outage of an endpoint delays, if there are several.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Tenants { get; init; }
+
+    /// <summary>The lane of the problem, if it has one.</summary>
+    internal LaneView? Lane { get; init; }
 
     /// <summary>The fault from which the problem was created. Null after the problem was read from JSON.</summary>
     internal Fault? Fault { get; init; }

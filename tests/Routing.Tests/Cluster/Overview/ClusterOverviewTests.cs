@@ -360,6 +360,22 @@ public sealed class ClusterOverviewTests
         Assert.Equal(more, Assert.Single(Of(nodes).Problems).MoreNodes);
     }
 
+    [Fact]
+    public void One_outage_is_one_problem_that_lists_its_tenants()
+    {
+        var node = NodeNamed("a");
+        foreach (var tenant in (string[])["shop", "acme"])
+            node.Lanes.Add(Lane("retrying", Refused, 5, TimeSpan.FromMinutes(2), tenant));
+        node.Lanes.Add(Lane("misconfigured", Answer(401, "no such user"), 5, TimeSpan.FromMinutes(2), "other"));
+
+        var overview = Of(node);
+
+        var outage = Assert.Single(overview.Problems, problem => problem.Code == "endpoint.connection_refused");
+        Assert.Equal(["acme", "shop"], outage.Tenants);
+        Assert.EndsWith("loki:3100 (tenants acme, shop)", outage.Subject, StringComparison.Ordinal);
+        Assert.Equal((2, 3), (overview.Problems.Count, overview.AllProblems.Count));
+    }
+
     internal static ClusterOverview Of(params NodeState[] nodes) => Of(null, nodes);
 
     private static ClusterOverview Of(RecentLines? lines, params NodeState[] nodes) => ClusterOverview.Of(

@@ -71,6 +71,9 @@ internal sealed record HostRevision(
     public static readonly string[] States =
         [Failed, Declined, Trial, Pending, "unknown", "offline", Current, "unmanaged"];
 
+    /// <summary>As in the list of hosts, such as alive, stopped or missing.</summary>
+    public string Status { get; init; } = "";
+
     public static HostRevision Create(Member host, RolloutLog log)
     {
         if (host.IsRecalled)
@@ -124,7 +127,8 @@ internal sealed record ConfigStatus(
     public static ConfigStatus Create(RolloutLog log, IEnumerable<Member> members, string name, int limit)
     {
         var latest = log.Latest;
-        var hosts = members.Where(one => !one.IsWriter).Select(one => HostRevision.Create(one, log))
+        var hosts = members.Where(one => !one.IsWriter)
+            .Select(one => HostRevision.Create(one, log) with { Status = one.GetStatus() })
             .OrderBy(host => Array.IndexOf(HostRevision.States, host.State))
             .ThenByDescending(host => host.HoldsEarlierLines)
             .ThenBy(host => host.Name, StringComparer.Ordinal).ToList();

@@ -73,7 +73,8 @@ internal sealed class RolloutProgress(AdminClient client, TimeProvider time)
         var table = new TextTable("host", "state", new Column("revision") { IsWhole = true }, "file", "detail");
         foreach (var host in status.Hosts)
         {
-            table.Add(host.Name, IsLeftOut(host.State) ? new Cell(host.State, Tone.Bad) : host.State,
+            var state = host is { State: "offline", Status.Length: > 0 } ? host.Status : host.State;
+            table.Add(host.Name, IsLeftOut(host.State) ? new Cell(state, Tone.Bad) : state,
                 Revision.Shorten(host.Revision), host.File, host.Detail);
         }
 

@@ -3,7 +3,7 @@ using Weir.Routing.Foundation.Text;
 
 namespace Weir.Node.Fleet.RemoteConfig.Planning;
 
-/// <summary>Prints a plan for people. The most important findings come last, next to the prompt.</summary>
+/// <summary>Prints a plan for people. The findings come first, and the changed text last.</summary>
 internal sealed class PlanPrinter(Screen screen)
 {
     private const int HostsShownMax = 5;
@@ -11,21 +11,23 @@ internal sealed class PlanPrinter(Screen screen)
 
     public void Print(PlanReport report)
     {
-        foreach (var line in (report.Diff.Length > 0 ? report.Diff : "The text is unchanged.").TrimEnd().Split('\n'))
-            screen.WriteLine(line, line switch { ['+', ..] => Tone.Good, ['-', ..] => Tone.Bad, _ => Tone.Plain });
+        screen.WriteLine($"Plan: {Amount.Of(Count(PlanOutcome.Changes), "host")} to change, "
+            + $"{Count(PlanOutcome.Rejects)} would reject the change, {Amount.Of(report.Warnings.Count, "warning")}. "
+            + "Nothing was changed.");
+        var errors = report.Hosts.Where(host => host.Reason.Length > 0).GroupBy(host => host.Reason, host => host.Name);
+        foreach (var hosts in errors.Take(ItemsShownMax))
+            PrintList($"Errors on {Join([.. hosts])}", hosts.Key.Split('\n'), Tone.Bad);
+        PrintList("Warnings", report.Warnings.Select(one => AddHosts(one.Message, one.Hosts)), Tone.Warning);
+
         PrintList("Hosts", report.Hosts.GroupBy(host => (host.Outcome, host.File)).Select(hosts =>
             $"{hosts.Count()} {Describe(hosts.First())}: {Join([.. hosts.Select(host => host.Name)])}"));
         if (report.Sample.Hosts > 0) PrintVolumes(report);
         foreach (var service in report.Services) PrintList(service.Name, ListChanges(service));
         PrintList("Not evaluated", report.NotEvaluated.Select(one => AddHosts(one.Message, one.Hosts)));
-        PrintList("Warnings", report.Warnings.Select(one => AddHosts(one.Message, one.Hosts)), Tone.Warning);
-        var errors = report.Hosts.Where(host => host.Reason.Length > 0).GroupBy(host => host.Reason, host => host.Name);
-        foreach (var hosts in errors.Take(ItemsShownMax))
-            PrintList($"Errors on {Join([.. hosts])}", hosts.Key.Split('\n'), Tone.Bad);
+
         screen.WriteLine();
-        screen.WriteLine($"Plan: {Amount.Of(Count(PlanOutcome.Changes), "host")} to change, "
-            + $"{Count(PlanOutcome.Rejects)} would reject the change, {Amount.Of(report.Warnings.Count, "warning")}. "
-            + "Nothing was changed.");
+        foreach (var line in (report.Diff.Length > 0 ? report.Diff : "The text is unchanged.").TrimEnd().Split('\n'))
+            screen.WriteLine(line, line switch { ['+', ..] => Tone.Good, ['-', ..] => Tone.Bad, _ => Tone.Plain });
 
         int Count(PlanOutcome outcome) => report.Hosts.Count(host => host.Outcome == outcome);
 
