@@ -28,18 +28,27 @@ internal static class LineFigures
         // A writer's store can have the same lines as the copies on the hosts, so the larger count is used.
         var stored = parts.Select(part => part.Stored).OfType<StoredVolume>().GroupBy(volume => volume.IsCentral)
             .MaxBy(volumes => volumes.Sum(volume => (double)volume.Bytes))?.ToList();
-        if (stored is null) return row;
+        if (stored is null) return AddPeriod(row, meters);
         // Use the store only if it has lines from before the meters started. Otherwise it has at most the lines that
         // the meters left out, such as the old lines of a file. Those are stamped with the time when they were first
         // read, so they would inflate the daily volume.
         var hasEarlierLines = !hasSeenLines || stored.Exists(volume => volume.FirstLineAgeMs > meteredMs);
-        if (!hasEarlierLines) return row;
+        if (!hasEarlierLines) return AddPeriod(row, meters);
         var coversAllHosts = stored[0].IsCentral || meters.TrueForAll(part => part.Stored is not null);
         var coveredMs = coversAllHosts ? stored.Min(volume => volume.CoveredMs) : 0;
         return AddStored(row, stored) with
         {
             UnknownTrendParts = Math.Min(row.UnknownTrendParts, CountUnknown(coveredMs)),
         };
+    }
+
+    /// <summary>Replaces the daily volume with what was measured, unless a node has counted for long enough.</summary>
+    private static ServiceRow AddPeriod(ServiceRow row, List<ServicePart> meters)
+    {
+        var longestMs = meters.Max(part => (long?)part.MeteredMs);
+        var isEarly = row.BytesPerDay is not null && longestMs < ServiceLimits.DailyFigureAfter.TotalMilliseconds;
+        return !isEarly ? row
+            : row with { BytesPerDay = null, MeasuredBytes = row.BytesPerDay, MeasuredSeconds = longestMs / 1000 };
     }
 
     private static ServiceRow AddStored(ServiceRow row, List<StoredVolume> stored)

@@ -90,6 +90,12 @@ internal sealed record ServiceRow(string Name)
 
     public double? BytesPerDay { get; init; }
 
+    /// <summary>The bytes of the last <see cref="MeasuredSeconds"/>, while that is too short for a daily
+    /// figure.</summary>
+    public double? MeasuredBytes { get; init; }
+
+    public double? MeasuredSeconds { get; init; }
+
     /// <summary>The number of error entries in the last hour.</summary>
     public long? Errors { get; init; }
 

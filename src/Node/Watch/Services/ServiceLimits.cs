@@ -41,4 +41,8 @@ internal static class ServiceLimits
 
     /// <summary>How long the list waits for the answers of up to 2,000 nodes, and again for each 2,000 more.</summary>
     public static TimeSpan GetFleetTimeMax(int nodes) => TimeSpan.FromSeconds(2.4) * (1 + nodes / 2000);
+
+    /// <summary>After this time, a node scales the bytes that it has counted to a day. Earlier, one burst would
+    /// dominate the figure.</summary>
+    public static readonly TimeSpan DailyFigureAfter = TimeSpan.FromHours(12);
 }

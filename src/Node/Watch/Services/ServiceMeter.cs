@@ -149,7 +149,9 @@ internal sealed class ServiceMeter(TimeProvider time)
             IsRead = true,
             MeteredMs = (long)now.TotalMilliseconds,
             LinesPerMinute = volumes.Sum(volume => volume.Lines.ReadRate(now, RateBuckets)) * TimeSpan.SecondsPerMinute,
-            BytesPerDay = volumes.Sum(volume => volume.Bytes.ReadRate(now)) * TimeSpan.SecondsPerDay,
+            BytesPerDay = now < ServiceLimits.DailyFigureAfter
+                ? volumes.Sum(volume => volume.Bytes.Read(now).Sum())
+                : volumes.Sum(volume => volume.Bytes.ReadRate(now)) * TimeSpan.SecondsPerDay,
             Lines = { ServiceRows.AddUp(volumes.Select(volume => volume.Lines.Read(now))) },
             ContainerLabels = { volumes.SelectMany(volume => volume.Containers).Distinct() },
         };

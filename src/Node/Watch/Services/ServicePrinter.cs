@@ -209,7 +209,7 @@ internal sealed class ServicePrinter(Screen screen)
                 row.Project?.Length > 0 ? row.Project : "-", showsProjects ? row.Name : row.GetId(),
                 CreateStateCell(row),
                 hidesHosts ? "" : Readable.Count(row.HostCount), FormatNumber(row.LinesPerMinute),
-                row.BytesPerDay is { } bytes ? Readable.Bytes(bytes) : Readable.Unknown,
+                FormatVolume(row),
                 new Cell(FormatNumber(row.Errors, row.HasMoreErrors), row.Errors > 0 ? Tone.Warning : Tone.Plain),
                 FormatBacklog(row), FormatAge(row.LastLineAgeSeconds), isTerminal ? "" : row.Trouble,
             ];
@@ -218,6 +218,14 @@ internal sealed class ServicePrinter(Screen screen)
 
         table.Print(screen);
     }
+
+    private static string FormatVolume(ServiceRow row) => row switch
+    {
+        { BytesPerDay: { } daily } => Readable.Bytes(daily),
+        { MeasuredBytes: { } bytes, MeasuredSeconds: { } seconds } =>
+            $"{Readable.Bytes(bytes)} in {Readable.Duration(Math.Max(seconds, 1))}",
+        _ => Readable.Unknown,
+    };
 
     private void PrintFailedRun(EventRow? run)
     {

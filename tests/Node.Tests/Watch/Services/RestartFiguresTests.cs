@@ -69,7 +69,7 @@ public sealed class RestartFiguresTests : SearchTrial
             Stored = new() { Bytes = 1 << 30, FirstLineAgeMs = 59_000, Lines = { 1_000_000 } },
         };
 
-        Assert.Equal((9, 0), (Merge(part).BytesPerDay, Merge(part).LineTrend.Sum()));
+        Assert.Equal((9, 0), (Merge(part).MeasuredBytes, Merge(part).LineTrend.Sum()));
     }
 
     private static ServiceRow Merge(params ServicePart[] parts) => Assert.Single(ServiceRows.Merge(

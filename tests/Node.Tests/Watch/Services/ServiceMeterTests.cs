@@ -28,8 +28,23 @@ public sealed class ServiceMeterTests
 
         var api = Assert.Single(Read());
 
-        Assert.Equal((120.0, 200.0 * 86_400, 1200L), (api.LinesPerMinute, api.BytesPerDay, api.Lines.Sum()));
+        Assert.Equal((120.0, 200.0 * 600, 1200L), (api.LinesPerMinute, api.BytesPerDay, api.Lines.Sum()));
         Assert.Empty(api.Errors);
+    }
+
+    [Theory]
+    [InlineData(6, null, 100_000.0, 360.0)]
+    [InlineData(12 * 60, 200_000.0, null, null)]
+    public void One_burst_is_shown_as_measured_until_half_a_day_has_passed(
+        int minutes, double? daily, double? measured, double? seconds)
+    {
+        _meter.Add(Create("api", lines: 1000));
+        _time.Advance(TimeSpan.FromMinutes(minutes));
+
+        var row = Assert.Single(ServiceRows.Merge(
+            [new NodeServices("web-1", new() { Services = { Read() } })], [], showsDetails: false));
+
+        Assert.Equal((daily, measured, seconds), (row.BytesPerDay, row.MeasuredBytes, row.MeasuredSeconds));
     }
 
     [Theory]

@@ -20,6 +20,7 @@ import { html, useState } from '../preact.js';
  *   service: string, project: string }} Finding
  * @typedef {{ name: string, state: string, trouble: string, host_count: number, hosts: string[],
  *   container_count: number, running_count: number, container_names: string[], lines_per_minute: number | null,
+ *   measured_bytes: number | null, measured_seconds: number | null,
  *   bytes_per_day: number | null, errors: number | null, has_more_errors: boolean, backlog_lines: number | null,
  *   has_more_backlog: boolean, last_line_age_seconds: number | null, line_trend: number[], error_trend: number[],
  *   findings: Finding[], by_host: Service[] | null, containers: Container[] | null, id: string, project?: string,
@@ -160,7 +161,9 @@ export function ServiceTable({ rows, service, above }) {
     ['Last hour', row => html`<${Chart} service=${row} />`],
     ['Lines/min', row => showKnown(row.lines_per_minute, rate => (rate > 0 && rate < 1 ? '< 1' : count(rate))),
       'number'],
-    ['Bytes/day', row => showKnown(row.bytes_per_day, bytes), 'number'],
+    ['Bytes/day', row => (row.measured_bytes
+      ? html`${bytes(row.measured_bytes)} <small>in ${duration(Math.max(1, row.measured_seconds ?? 0))}</small>`
+      : showKnown(row.bytes_per_day, bytes)), 'number'],
     ['Errors/h', row => showErrors(row, {
       filter: filterOf(service ?? row), ...(service && row.host_count === 1 && { node: row.name }),
     }), 'number'],
