@@ -14,7 +14,12 @@ internal sealed class SplitWatch(int actorPort, TimeProvider time)
     /// <summary>Two writers that are still apart, or apart again, after this time are reported as split.</summary>
     public static readonly TimeSpan SplitAfter = TimeSpan.FromMinutes(2);
 
-    /// <summary>After this time in the same cluster, a peer is no longer watched.</summary>
+    /// <summary>A split has ended when two writers have reached each other for this long. With a closed port, a writer
+    /// can join through a third one, but Akka finds it unreachable after about 8 s.</summary>
+    public static readonly TimeSpan RepairedAfter = TimeSpan.FromSeconds(10);
+
+    /// <summary>After this time in the same cluster, a peer is no longer watched. Until then, a relapse is reported at
+    /// once.</summary>
     public static readonly TimeSpan SettledAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>A peer that is silent for this long is partitioned or stopped, and is no longer watched. One lost
@@ -38,6 +43,7 @@ internal sealed class SplitWatch(int actorPort, TimeProvider time)
 
             // Skip the peers that are in no cluster: they report that themselves.
             var split = _peers.Where(peer => peer.IsSplit && !IsSilent(peer))
+                .Where(peer => !HasLasted(peer.TogetherSince, RepairedAfter))
                 .Where(peer => !HasLasted(peer.OutsideSince, IsolatedAfter)).ToList();
             if (split.Count == 0) return null;
             var fault = FleetFaults.WritersSplit.Create(string.Join(", ", split.Select(peer => peer.Address)));
@@ -96,7 +102,8 @@ internal sealed class SplitWatch(int actorPort, TimeProvider time)
 
             peer.Address = other.Address;
             peer.HeardAt = now;
-            peer.TogetherSince = areTogether ? peer.TogetherSince ?? now : null;
+            var isReached = !self.Unreachable.Contains(other.Id) && !other.Unreachable.Contains(self.Id);
+            peer.TogetherSince = areTogether && isReached ? peer.TogetherSince ?? now : null;
             peer.OutsideSince = other.Members.Count == 0 ? peer.OutsideSince ?? now : null;
             if (!areTogether && HasLasted(peer.ApartSince, SplitAfter)) peer.IsSplit = true;
             if (HasLasted(peer.TogetherSince, SettledAfter)) _peers.Remove(peer);

@@ -13,14 +13,16 @@ public sealed class SplitWatchTests
 
     [Fact]
     [Provokes("fleet.writers_split")]
-    public void Writers_that_stay_apart_are_split_until_they_have_been_together_for_a_minute()
+    public void Writers_that_stay_apart_are_split_until_they_have_been_together_for_ten_seconds()
     {
         Assert.Null(Pass(115, "a:a", "b:b"));
         Assert.Equal(Split, Pass(10, "a:a", "b:b"));
         Assert.Equal("b", _watch.FindFault()!.Subject);
 
-        Assert.Equal(Split, Pass(55, "a:a,b", "b:a,b"));
-        Assert.Null(Pass(10, "a:a,b", "b:a,b"));
+        Assert.Equal(Split, Pass(5, "a:a,b", "b:a,b"));
+        Assert.Null(Pass(5, "a:a,b", "b:a,b"));
+        Assert.Equal(Split, Pass(5, "a:a", "b:b"));
+        Assert.Null(Pass(65, "a:a,b", "b:a,b"));
         Assert.Empty(_watch.ListUnsettled());
     }
 
@@ -36,6 +38,22 @@ public sealed class SplitWatchTests
 
         Pass(20, "a:b,a", "b:b,a");
         Assert.Equal(Split, Pass(5, "a:", "b:b"));
+    }
+
+    [Fact]
+    public void A_member_that_the_other_writer_cannot_reach_is_still_split()
+    {
+        Pass(125, "a:a", "b:b");
+        var peer = ClusterJoinTests.Read("b:a,b");
+        peer.Incarnation = 1;
+        peer.Unreachable.Add("a");
+
+        for (var step = 0; step < 6; step++)
+        {
+            _watch.NoteIntroduction(ClusterJoinTests.Read("a:a,b"), peer);
+            _time.Advance(TimeSpan.FromSeconds(5));
+            Assert.Equal(Split, _watch.FindFault()?.Code);
+        }
     }
 
     [Fact]

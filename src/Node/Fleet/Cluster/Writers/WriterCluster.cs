@@ -52,6 +52,7 @@ internal sealed class WriterCluster(
     {
         Protocol = OfferLimits.Protocol, Id = settings.Id, Address = settings.Address.Advertised,
         ActorAddress = _actorAddress, Members = { _members.Select(member => member.Id) }, Incarnation = _incarnation,
+        Unreachable = { ReadMembership().Members.Where(member => !member.IsReachable).Select(member => member.Id) },
         Key = new() { Stage = settings.Keys.Authority.Stage, Fingerprint = settings.Keys.Authority.Trust.Fingerprint },
     };
 
