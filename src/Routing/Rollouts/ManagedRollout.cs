@@ -48,8 +48,10 @@ internal sealed class ManagedRollout(
 
     /// <summary>Evaluates the trials, and starts the next wave when the current one has passed.</summary>
     /// <param name="record">A running rollout.</param>
+    /// <param name="hasHiddenHosts">Whether some hosts are behind a writer that is unreachable.</param>
     /// <returns>The record as it should be now. Store it before any order is sent.</returns>
-    public RolloutRecord Advance(RolloutRecord record, IReadOnlyList<Member> members, DateTimeOffset now)
+    public RolloutRecord Advance(
+        RolloutRecord record, IReadOnlyList<Member> members, DateTimeOffset now, bool hasHiddenHosts = false)
     {
         foreach (var id in record.Canaries) _admittedAt.TryAdd(id, now);
         // Order the hosts by their suitability as canaries. Hosts with log lines come first, and then those that have
@@ -79,6 +81,8 @@ internal sealed class ManagedRollout(
         // accepted.
         else if (hosts.Count > 0 && !hosts.Exists(host => host.Phase == HostPhase.Passed))
             return RollBack(advanced, hosts[0]);
+        // No host has tried the revision. If it were complete, the hidden hosts would all get it at once.
+        else if (hosts.Count == 0 && hasHiddenHosts) return advanced;
         // The remaining hosts may be offline during the pause after the canaries, and must still wait for the resume.
         else if (!RolloutPolicy.IsPausedAfterCanary(advanced)) advanced.State = RolloutState.Complete;
         return advanced;

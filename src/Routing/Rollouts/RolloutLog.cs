@@ -27,6 +27,14 @@ internal sealed class RolloutLog
     /// <summary>The recent rollouts, newest first. The list is replaced, never modified.</summary>
     public List<RolloutRecord> All => _all;
 
+    /// <summary><see cref="All"/>, with the rollouts that one from the other side of a partition has
+    /// displaced.</summary>
+    public List<RolloutRecord> History =>
+    [
+        .. All.SelectMany(record => FindDisplaced(record.Number) is { } other && other.Id != record.Id
+            ? [record, other] : (RolloutRecord[])[record]),
+    ];
+
     /// <summary>The newest rollout; null before the first apply.</summary>
     public RolloutRecord? Latest => All.FirstOrDefault();
 
@@ -121,15 +129,40 @@ internal sealed class RolloutLog
     private void Refresh(ClusterDecision decision)
     {
         if (decision.Rollout is null) return;
+        List<RolloutRecord> known;
         lock (_gate)
         {
+            known = [.. _all, decision.Rollout];
             _subjects.Add(Decisions.SubjectOf(decision));
             _all = [.. _subjects.Select(subject => _decisions.Find(subject)!.Rollout)
                 .OrderByDescending(one => (one.Number, one.State)).DistinctBy(one => one.Number)
                 .Take(Decisions.RolloutsMax)];
         }
 
+        foreach (var record in known) NoteIfDisplaced(record);
         Changed?.Invoke();
+    }
+
+    /// <summary>Keeps a rollout in the history if another one with its number has won.</summary>
+    private void NoteIfDisplaced(RolloutRecord record)
+    {
+        var winner = All.Find(other => other.Number == record.Number);
+        if (winner is null || winner.Id == record.Id || FindDisplaced(record.Number)?.Id == record.Id) return;
+        var fault = RolloutFaults.Displaced.Create().With("author", winner.Author)
+            .With("revision", Revision.Shorten(winner.Revision));
+        _decisions.Decide(new ClusterDecision
+        {
+            DisplacedRollout = new RolloutRecord(record)
+            {
+                State = RolloutState.RolledBack, Code = fault.Code, Reason = fault.Message,
+            },
+        });
+    }
+
+    private RolloutRecord? FindDisplaced(long number)
+    {
+        var record = _decisions.Find(Decisions.GetDisplacedSubject(number))?.DisplacedRollout;
+        return record?.Number == number ? record : null;
     }
 
     /// <summary>Finds the revision that was applied before the current one. Skips rollbacks, so that a second rollback

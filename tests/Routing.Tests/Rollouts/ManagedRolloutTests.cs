@@ -50,6 +50,19 @@ public sealed class ManagedRolloutTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_side_of_a_partition_without_hosts_keeps_its_rollout_for_their_waves()
+    {
+        Assert.Equal(RolloutState.Complete, _rollout.Advance(_record, [], default).State);
+        _record = _rollout.Advance(_record, [], default, hasHiddenHosts: true);
+        Assert.Equal(RolloutState.Running, _record.State);
+
+        AddHosts(30);
+        RunToEnd();
+
+        Assert.Equal([1, 4, 20, 5], _waves);
+    }
+
+    [Fact]
     public void A_new_coordinator_continues_with_the_same_waves()
     {
         AddHosts(30);

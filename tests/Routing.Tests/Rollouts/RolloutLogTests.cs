@@ -48,6 +48,26 @@ public sealed class RolloutLogTests
         Assert.Equal(RolloutState.RolledBack, _log.Latest!.State);
     }
 
+    [Theory]
+    [Provokes("rollout.displaced")]
+    [InlineData(RolloutState.Running, "theirs", "ours")]
+    [InlineData(RolloutState.Complete, "ours", "theirs")]
+    internal void Both_rollouts_of_a_partition_stay_in_the_history(RolloutState ours, string winner, string loser)
+    {
+        Decisions[] sides = [new(_time), new(_time)];
+        var logs = sides.Select(side => new RolloutLog(side, _time)).ToList();
+        logs[0].Decide(new RolloutRecord(logs[0].DraftApply("ours", "ci", 0)) { State = ours });
+        _time.Advance(TimeSpan.FromMinutes(1));
+        logs[1].Decide(logs[1].DraftApply("theirs", "ops", 0));
+
+        foreach (var from in (int[])[0, 1, 0])
+            foreach (var decision in sides[from].All) sides[1 - from].Merge(decision);
+
+        Assert.All(logs, log => Assert.Equal(
+            [(winner, ""), (loser, "rollout.displaced")], log.History.Select(one => (one.Revision, one.Code))));
+        Assert.All(logs, log => Assert.Equal(winner, Assert.Single(log.All).Revision));
+    }
+
     [Fact]
     public void The_history_is_bounded_and_keeps_the_revision_that_hosts_run()
     {

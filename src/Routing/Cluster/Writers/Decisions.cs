@@ -54,10 +54,13 @@ internal sealed class Decisions(TimeProvider time)
         // One subject per state, so that the progress of a rollout never overwrites its rollback.
         ClusterDecision.WhatOneofCase.Rollout =>
             $"rollout/{decision.Rollout.Number % RolloutsMax}/{(int)decision.Rollout.State}",
+        ClusterDecision.WhatOneofCase.DisplacedRollout => GetDisplacedSubject(decision.DisplacedRollout.Number),
         ClusterDecision.WhatOneofCase.Moved =>
             $"moved/{decision.Moved.From}{(decision.Moved.HasTenant ? $"/{decision.Moved.Tenant}" : "")}",
         _ => $"newer/{decision.AtMs}", // from a later version: kept and passed on
     };
+
+    public static string GetDisplacedSubject(long rolloutNumber) => $"displaced/{rolloutNumber % RolloutsMax}";
 
     /// <param name="other">A decision about the same subject, or null if there is none.</param>
     public static bool Wins(ClusterDecision one, ClusterDecision? other)

@@ -134,6 +134,15 @@ internal static class RolloutFaults
         Runbook = Section,
     };
 
+    public static readonly FaultKind Displaced = new("rollout.displaced", FaultLevel.Note)
+    {
+        Meaning = "Both sides of a partition started a rollout, and the other one has won. The history shows this "
+            + "code.",
+        Cause = "{author} rolled out {revision} on the other side of a partition",
+        Remedy = "to roll out this revision after all, apply its folder again",
+        Runbook = Section,
+    };
+
     public static readonly FaultKind UnknownRollout = new("rollout.unknown", FaultLevel.Warning)
     {
         Meaning = "A host got its revision from another cluster, or after the backup of the writers was taken.",

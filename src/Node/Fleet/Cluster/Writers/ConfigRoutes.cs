@@ -43,7 +43,7 @@ internal sealed class ConfigRoutes(
             ApiParameter.Text("host", "Only the hosts whose name contains this text."),
             ApiParameter.Integer("limit", "The most hosts.", 0, int.MaxValue)));
         routes.MapGet($"{Path}/history",
-            context => AdminServer.JsonAsync(context, log.All.ConvertAll(RolloutEntry.Create)))
+            context => AdminServer.JsonAsync(context, log.History.ConvertAll(RolloutEntry.Create)))
             .Describe(static () => new("listRollouts", "List the rollouts, newest first", typeof(List<RolloutEntry>)));
         routes.MapGet($"{Path}/history/{{number}}", ShowDiffAsync).Describe(static () => new(
             "getRolloutDiff", "Get the unified diff of a rollout", typeof(string)));

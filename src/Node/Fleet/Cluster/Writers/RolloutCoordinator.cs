@@ -190,7 +190,9 @@ internal sealed class RolloutCoordinator(
         var isSettled = record.Id == _startedHere
             || time.GetElapsedTime(_activatedAt) >= MembershipLimits.HeardAgainWithin;
         if (record.State != RolloutState.Running || !isSettled) return record;
-        var advanced = rollout.Advance(record, hosts, time.GetUtcNow());
+        var hasHiddenHosts = Roster.Read(_members!).Awaited
+            .Any(node => node is { IsWriter: false, Status: HostStatus.Unknown });
+        var advanced = rollout.Advance(record, hosts, time.GetUtcNow(), hasHiddenHosts);
         if (!advanced.Equals(record)) await DecideAsync(advanced);
         return advanced;
     }
