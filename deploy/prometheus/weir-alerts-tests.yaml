@@ -252,34 +252,105 @@ tests:
             exp_annotations:
               summary: 'web-1 is not connected to a writer and is buffering data in its spool'
               runbook: docs/runbook.md#weirhostcutoff
+  # A dead host and a dead writer, both scraped, and seen by two writers.
   - interval: 1m
     input_series:
-      - series: 'weir_fleet_inventory_hosts{instance="logs-1", job="weir", status="missing"}'
-        values: '0x5 1x3 0x10 1x20'
-      - series: 'weir_fleet_inventory_hosts{instance="logs-1", job="weir", status="stopped"}'
-        values: '3x40'
+      - series: 'weir_fleet_missing_nodes{instance="logs-1", job="weir", node_name="web-1", role="host"}'
+        values: '_x10 1x20'
+      - series: 'weir_fleet_missing_nodes{instance="logs-1", job="weir", node_name="logs-3", role="writer"}'
+        values: '_x10 1x20'
+      - series: 'weir_fleet_missing_nodes{instance="logs-2", job="weir", node_name="web-1", role="host"}'
+        values: '_x10 1x20'
+      - series: 'weir_fleet_missing_nodes{instance="logs-2", job="weir", node_name="logs-3", role="writer"}'
+        values: '_x10 1x20'
+      - series: 'weir_build_info{instance="web-1:12345", job="weir"}'
+        values: '1x9 stale'
+      - series: 'weir_node_info{instance="web-1:12345", job="weir", node_name="web-1"}'
+        values: '1x9 stale'
+      - series: 'weir_build_info{instance="logs-3:12345", job="weir"}'
+        values: '1x9 stale'
+      - series: 'weir_node_info{instance="logs-3:12345", job="weir", node_name="logs-3"}'
+        values: '1x9 stale'
     alert_rule_test:
-      - {eval_time: 18m, alertname: WeirHostMissing}
-      - eval_time: 35m
+      - {eval_time: 13m, alertname: WeirHostMissing}
+      - {eval_time: 13m, alertname: WeirWriterMissing}
+      - {eval_time: 25m, alertname: WeirNodeSilent}
+      - eval_time: 25m
         alertname: WeirHostMissing
         exp_alerts:
-          - exp_labels: {job: 'weir', severity: 'critical'}
+          - exp_labels: {job: 'weir', node_name: 'web-1', severity: 'critical'}
             exp_annotations:
-              summary: 'A host is missing, or stopped with undelivered data: run weir status to identify it'
+              summary: 'The host web-1 is missing, or has stopped with undelivered data'
               runbook: docs/runbook.md#weirhostmissing
+      - eval_time: 25m
+        alertname: WeirWriterMissing
+        exp_alerts:
+          - exp_labels: {job: 'weir', node_name: 'logs-3', severity: 'critical'}
+            exp_annotations:
+              summary: 'The writer logs-3 is down, or other writers cannot reach it'
+              runbook: docs/runbook.md#weirwritermissing
+  # An outage with two tenants, seen by two writers and a host. The standalone node has an outage of its own.
   - interval: 1m
     input_series:
-      - series: 'weir_fleet_stranded_hosts{instance="logs-1", job="weir"}'
-        values: '0x5 1x20'
+      - series: 'weir_fleet_backlog_oldest_age_seconds{component_id="loki.write.default", endpoint="eu", tenant="acme", state="failing", instance="logs-1", job="weir"}'
+        values: '0+60x20'
+      - series: 'weir_fleet_backlog_bytes{component_id="loki.write.default", endpoint="eu", tenant="acme", state="failing", instance="logs-1", job="weir"}'
+        values: '100x20'
+      - series: 'weir_fleet_backlog_oldest_age_seconds{component_id="loki.write.default", endpoint="eu", tenant="shop", state="failing", instance="logs-1", job="weir"}'
+        values: '0+60x20'
+      - series: 'weir_fleet_backlog_bytes{component_id="loki.write.default", endpoint="eu", tenant="shop", state="failing", instance="logs-1", job="weir"}'
+        values: '100x20'
+      - series: 'weir_fleet_backlog_oldest_age_seconds{component_id="loki.write.default", endpoint="eu", tenant="acme", state="failing", instance="logs-2", job="weir"}'
+        values: '0+60x20'
+      - series: 'weir_fleet_backlog_bytes{component_id="loki.write.default", endpoint="eu", tenant="acme", state="failing", instance="logs-2", job="weir"}'
+        values: '100x20'
+      - series: 'weir_fleet_backlog_oldest_age_seconds{component_id="loki.write.default", endpoint="eu", tenant="shop", state="failing", instance="logs-2", job="weir"}'
+        values: '0+60x20'
+      - series: 'weir_fleet_backlog_bytes{component_id="loki.write.default", endpoint="eu", tenant="shop", state="failing", instance="logs-2", job="weir"}'
+        values: '100x20'
+      - series: 'weir_fleet_linked{instance="web-1", job="weir"}'
+        values: '1x20'
+      - series: 'weir_lane_oldest_age_seconds{component_id="loki.write.default", endpoint="@endpoint-3fa9c2d41b07", tenant="acme", partition="0", instance="web-1", job="weir"}'
+        values: '0+60x20'
+      - series: 'weir_lane_state{component_id="loki.write.default", endpoint="@endpoint-3fa9c2d41b07", tenant="shop", partition="0", instance="web-1", job="weir"}'
+        values: '4x20'
+      - series: 'weir_component_health{component_id="loki.write.default", state="unhealthy", instance="web-1", job="weir"}'
+        values: '1x20'
+      - series: 'weir_component_health{component_id="loki.write.default", state="unhealthy", instance="alone", job="weir"}'
+        values: '1x20'
     alert_rule_test:
-      - {eval_time: 14m, alertname: WeirHostMissing}
-      - eval_time: 20m
-        alertname: WeirHostMissing
+      - {eval_time: 3m, alertname: WeirEndpointDown}
+      - {eval_time: 15m, alertname: WeirDeliveryLate}
+      - {eval_time: 15m, alertname: WeirEndpointRefusesNode}
+      - eval_time: 15m
+        alertname: WeirEndpointDown
         exp_alerts:
-          - exp_labels: {job: 'weir', severity: 'critical'}
+          - exp_labels: {component_id: 'loki.write.default', endpoint: 'eu', job: 'weir', severity: 'critical'}
             exp_annotations:
-              summary: 'A host is missing, or stopped with undelivered data: run weir status to identify it'
-              runbook: docs/runbook.md#weirhostmissing
+              summary: 'eu has accepted no data from the fleet for 15m 0s'
+              runbook: docs/runbook.md#weirendpointdown
+      - eval_time: 15m
+        alertname: WeirComponentUnhealthy
+        exp_alerts:
+          - exp_labels: {component_id: 'loki.write.default', state: 'unhealthy', instance: 'alone', job: 'weir', severity: 'warning'}
+            exp_annotations:
+              summary: 'loki.write.default on alone is unhealthy'
+              runbook: docs/runbook.md#weircomponentunhealthy
+  - interval: 1m
+    input_series:
+      - series: 'weir_fleet_backlog_oldest_age_seconds{component_id="loki.write.default", endpoint="eu", tenant="acme", state="delivering", instance="logs-1", job="weir"}'
+        values: '600x20'
+      - series: 'weir_fleet_backlog_oldest_age_seconds{component_id="loki.write.default", endpoint="eu", tenant="acme", state="delivering", instance="logs-2", job="weir"}'
+        values: '600x20'
+    alert_rule_test:
+      - {eval_time: 15m, alertname: WeirEndpointDown}
+      - eval_time: 15m
+        alertname: WeirDeliveryLate
+        exp_alerts:
+          - exp_labels: {component_id: 'loki.write.default', endpoint: 'eu', tenant: 'acme', job: 'weir', severity: 'warning'}
+            exp_annotations:
+              summary: 'eu is 10m 0s behind for tenant "acme"'
+              runbook: docs/runbook.md#weirdeliverylate
   - interval: 1m
     input_series:
       - series: 'weir_fleet_members{instance="logs-1", job="weir"}'

@@ -4,7 +4,10 @@ groups:
   - name: weir
     rules:
       - alert: WeirNodeSilent
-        expr: count by (instance) (count_over_time(weir_build_info[1h])) unless count by (instance) (weir_build_info)
+        # The last part: the writers report a missing node of their fleet by name.
+        expr: |
+          count by (instance) (count_over_time(weir_build_info[1h])) unless count by (instance) (weir_build_info)
+          unless on (instance) (last_over_time(weir_node_info[1h]) and on (node_name) weir_fleet_missing_nodes)
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -46,8 +49,22 @@ groups:
           summary: '{{ $labels.instance }} has {{ $labels.fate }} {{ $value }} lines or samples within 24 hours'
           runbook: docs/runbook.md#weirledgerdiffers
 
+      # The writers report an endpoint for their whole fleet. The rules about single nodes then leave the fleet's nodes out.
+      - alert: WeirEndpointDown
+        expr: |
+          max by (job, component_id, endpoint) (
+            max_over_time(weir_fleet_backlog_oldest_age_seconds{state="failing"}[2m])
+          ) > 60
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.endpoint }} has accepted no data from the fleet for {{ $value | humanizeDuration }}'
+          runbook: docs/runbook.md#weirendpointdown
+
       - alert: WeirEndpointRefusesNode
-        expr: weir_lane_state == 4
+        expr: |
+          weir_lane_state == 4
+          unless on (instance) (weir_fleet_linked == 1 and on () weir_fleet_backlog_bytes{state="failing"} > 0)
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -55,7 +72,14 @@ groups:
           runbook: docs/runbook.md#weirendpointrefusesnode
 
       - alert: WeirDeliveryLate
-        expr: weir_lane_oldest_age_seconds > 300 unless weir_lane_state >= 4
+        expr: |
+          (
+            max by (job, component_id, endpoint, tenant) (weir_fleet_backlog_oldest_age_seconds{state="delivering"}) > 300
+            unless on (job, component_id, endpoint) max_over_time(weir_fleet_backlog_bytes{state="failing"}[2m]) > 0
+          ) or (
+            weir_lane_oldest_age_seconds > 300 unless weir_lane_state >= 4
+            unless on (instance) (weir_fleet_linked == 1 and on () weir_fleet_backlog_oldest_age_seconds > 240)
+          )
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -78,7 +102,12 @@ groups:
           runbook: docs/runbook.md#weirentriesrefused
 
       - alert: WeirComponentUnhealthy
-        expr: weir_component_health{state=~"unhealthy|blocked"} == 1
+        expr: |
+          weir_component_health{state=~"unhealthy|blocked"} == 1
+          unless (
+            weir_component_health and on (instance) weir_fleet_linked == 1
+            and on (component_id) max_over_time(weir_fleet_backlog_bytes{state="failing"}[2m]) > 0
+          )
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -132,12 +161,20 @@ groups:
           runbook: docs/runbook.md#weirhostcutoff
 
       - alert: WeirHostMissing
-        expr: max by (job) (weir_fleet_inventory_hosts{status=~"missing|rejected"}) > 0 or max by (job) (weir_fleet_stranded_bytes) > 0 or max by (job) (weir_fleet_stranded_hosts) > 0
-        for: 10m
+        expr: max by (job, node_name) (weir_fleet_missing_nodes{role="host"})
+        for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'A host is missing, or stopped with undelivered data: run weir status to identify it'
+          summary: 'The host {{ $labels.node_name }} is missing, or has stopped with undelivered data'
           runbook: docs/runbook.md#weirhostmissing
+
+      - alert: WeirWriterMissing
+        expr: max by (job, node_name) (weir_fleet_missing_nodes{role="writer"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The writer {{ $labels.node_name }} is down, or other writers cannot reach it'
+          runbook: docs/runbook.md#weirwritermissing
 
       - alert: WeirWritersSplit
         # Fewer members than writers that run. With several clusters, give each a job of its own.

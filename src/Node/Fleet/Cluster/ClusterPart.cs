@@ -74,6 +74,7 @@ internal sealed class ClusterPart
             },
             events, time, Random.Shared);
         MemberGauges.Register(events.Metrics, self, Participation.Members);
+        if (ties.Directories is not null) FleetGauges.Register(events.Metrics, Participation, time);
         foreach (var part in ties.Supervisors) Participation.Supervisor.Adopt(part);
         _health = new ClusterHealth(
             ties.Broker, () => Participation.HasTwin, () => delivery.Lanes.Concat(ties.Shards?.Lanes ?? []), time);

@@ -16,6 +16,8 @@ internal static class MemberGauges
             "Sources of the node that are at least a minute behind and are not catching up.", "node_name");
         var restarts = metrics.Gauge("weir_node_unclean_restarts",
             "Restarts after a crash or kill in the last ten minutes, since the last normal stop.", "node_name");
+        metrics.Gauge("weir_node_info", "Always 1. Tells the name of the node that is scraped.", "node_name")
+            .With(self.Name).Set(1);
         var isWriter = self.Roles.Contains(NodeSelf.Writer);
         HashSet<string> exported = [];
         metrics.OnCollect(() =>

@@ -121,7 +121,7 @@ internal sealed class WriterFleet : IFleet
         {
             OwnHost = _member.Id, IsRevoked = _decisions.IsRevoked,
         };
-        var proxy = new OperatorProxy(_side.Calls, _side.Route.Addresses);
+        var proxy = new OperatorProxy(_side.Calls, _side.Route.Addresses) { IsWriter = true };
         var directories = new Directories(intake, _known, _keys.Authority.Hide);
         var router = new MessageRouter(_member.Id, directories, Refusals, _time);
         _attached = new Attached(delivery, intake, directories, router, new FleetLoops(context.Supervisor));

@@ -30,10 +30,14 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
     /// writer that runs a <c>weir cluster check</c> knows its progress.</summary>
     private volatile string? _answered;
 
+    /// <summary>Whether this node can check a token itself, which a request for its metrics needs.</summary>
+    public bool IsWriter { get; init; }
+
     public Task HandleAsync(HttpContext context, RequestDelegate next) =>
         Authority.GetClaimedRole(RequestCredentials.GetBearer(context.Request)) switch
         {
             not null when IsAboutFleet(context.Request.Path) => PassOnAsync(context),
+            TokenRole.Reader when IsWriter && context.Request.Path == ProbePaths.Metrics => next(context),
             TokenRole.Reader when !IsPublic(context.Request.Path) => AdminServer.TextAsync(
                 context, StatusCodes.Status403Forbidden,
                 "a reader token works only for the routes of the fleet; this route needs the node's own token"),

@@ -72,7 +72,19 @@ internal sealed class TokenAccess(
             return;
         }
 
-        if (tokens.Find(id)?.Role == TokenRole.Operator) context.Features.Set(new VerifiedOperator());
+        var token = tokens.Find(id)!;
+        if (token.Role == TokenRole.Operator) context.Features.Set(new VerifiedOperator());
+        if (context.Request.Path == ProbePaths.Metrics)
+        {
+            if (token.Tenants.Count > 0)
+            {
+                await ForbidAsync(context, "the metrics name all tenants; use a reader token without tenants");
+                return;
+            }
+
+            context.Features.Set(new VerifiedScraper());
+        }
+
         await next(context);
     }
 

@@ -249,6 +249,7 @@ public sealed class AdminAccess(HttpBlockOptions options, AdminToken token, bool
 
     private Caller Identify(HttpContext context)
     {
+        if (context.Features.Get<VerifiedScraper>() is not null) return Caller.HasToken;
         var caller = CallerOf(context.Request);
         if (caller != Caller.Unknown || !ChecksOwner) return caller;
         var isTrusted = context.Features.Get<VerifiedOperator>() is not null || LocalCallers.Admit(context);

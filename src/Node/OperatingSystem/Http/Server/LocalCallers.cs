@@ -12,6 +12,10 @@ internal sealed record Stranger;
 /// <summary>A feature of a request whose operator token a writer has verified.</summary>
 internal sealed record VerifiedOperator;
 
+/// <summary>A feature of a request for <c>/metrics</c> with a token for all tenants that a writer has
+/// verified.</summary>
+internal sealed record VerifiedScraper;
+
 /// <summary>Decides who may use a listener on loopback without a token: root, Weir's own user, and the members of the
 /// groups that can read the system's logs anyway.</summary>
 /// <param name="findOwner">Returns the user at the other end of an accepted socket; null if it is unknown.</param>
