@@ -208,10 +208,10 @@ public sealed class ClusterView(IReadOnlyList<Member> members, LanePauses pauses
 
         // A host knows of the writers' pauses only through the answers to its offers. The state of a lane also lags
         // behind a resume on the host itself.
-        var isHost = members is [{ IsWriter: false, State.Broker: null } self]
+        var isOfWriters = LaneStates.Parse(lane.State) == Delivery.Lanes.LaneState.Paused
+            && members is [{ IsWriter: false, State.Broker: null } self]
             && !pauses.HasChangedSince(id, self.LastSeen - ResumeShownWithin);
-        return isHost && LaneStates.Parse(lane.State) == Delivery.Lanes.LaneState.Paused
-            ? PausePlace.Writers : PausePlace.None;
+        return isOfWriters ? PausePlace.Writers : PausePlace.None;
     }
 
     private DestinationView Describe(string id, LaneView[] lanes, ShardView[] shards)

@@ -38,12 +38,13 @@ internal static partial class HostTexts
         if (letter.StatusCode == 0 && letter.Reason is DropReason.IngesterError or DropReason.RetriesExhausted)
             return "the writer got no response from the endpoint";
         var text = isJoined && !SampleRefusal.IsFixedPhrase(letter.Detail) ? KeepOwn(letter) : letter.Detail;
-        // Keep the words that identify the kind of rejection, even if they were in a line about another host's stream
-        // and were removed. The host chooses the remedy that it shows by these words.
-        var words = isJoined && text != letter.Detail ? Rejections.FindWords(letter.Detail) : null;
-        if (words is not null) text = $"{words}: {text}";
         if (address.Length > 0) text = text.Replace(address, "the endpoint", StringComparison.OrdinalIgnoreCase);
-        return Address().Replace(text, "(address)");
+        text = Address().Replace(text, "(address)");
+
+        // Keep the words that identify the kind of rejection, even if they were in a line about another host's stream,
+        // or contain the endpoint's name. The host chooses the letter's next step and its remedy by these words.
+        var words = Rejections.FindWords(letter.Detail);
+        return words is null || Rejections.FindWords(text) == words ? text : $"{words}: {text}";
     }
 
     /// <summary>Redacts the rejections in a fragment's progress. That must happen now, because a later push may not

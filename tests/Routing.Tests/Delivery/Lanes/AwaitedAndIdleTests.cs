@@ -145,9 +145,9 @@ public sealed class AwaitedAndIdleTests
             await Task.Delay(NodeDelivery.IdleMax + TimeSpan.FromMinutes(2), _fixture.Time);
             await SendAsync("t3");
 
-            Assert.Equal(["t1 t1", "t1 t1", "t2 t2", "t3 t3"], _client.Pushes
+            Assert.Equal(["t1 t1", "t1 t1", "t2 t2", "t3 t3", "t3 t3", "t4 t4"], _client.Pushes
                 .SelectMany(push => push.Entries).Select(entry => $"{entry.Line} {entry.Tenant}").Order());
-            Assert.Equal(["t3", "t4"], _fixture.Spool.DeadLetters.Select(stored => stored.Letter.Lane.Tenant).Order());
+            Assert.Empty(_fixture.Spool.DeadLetters);
             Assert.Equal(2, _fixture.Metrics.Sum("weir_write_refused_tenant_entries_total"));
             Assert.True(isFull);
             Assert.Null(_fixture.Delivery.FindFullTenants(DeliveryFixture.Id));

@@ -53,9 +53,10 @@ public sealed class SurplusTenantTests
 
         await _fixture.Delivery.ApplyAsync(DeliveryFixture.Id, Settings with { TenantsMax = 2 });
         await SendAsync(["b"]);
+        await Task.Delay(TimeSpan.FromSeconds(10), _fixture.Time);
 
-        Assert.Equal(["a", "b"], PushedTenants);
-        Assert.Single(_fixture.Spool.DeadLetters);
+        Assert.Equal(["a", "b", "b"], PushedTenants);
+        Assert.Empty(_fixture.Spool.DeadLetters);
     });
 
     [Fact]

@@ -70,7 +70,7 @@ public sealed class LanePusherTests
         Deliver(client, endpoint => endpoint with { RetriesMax = 3 }, "one");
 
         Assert.Equal(4, client.Pushes.Count);
-        AssertDeadLetter("ingester_error", 500, "one");
+        AssertDeadLetter("retries_exhausted", 500, "one");
     }
 
     [Theory]
@@ -162,33 +162,34 @@ public sealed class LanePusherTests
     [Fact]
     public void Of_a_400_that_names_its_entries_in_groups_only_these_are_dead_letters()
     {
+        // No line is split for a limit this small.
         var client = new ScriptedPushClient((_, _) => ValueTask.FromResult(ScriptedPushClient.Status(400,
-            "2 errors like: Max entry size '5' bytes exceeded for stream '{job=\"test\"}' while adding an entry with "
-            + "length '6' bytes; 1 errors like: Max entry size '5' bytes exceeded for stream '{job=\"test\"}' while "
-            + "adding an entry with length '7' bytes")));
+            "2 errors like: Max entry size '3' bytes exceeded for stream '{job=\"test\"}' while adding an entry with "
+            + "length '4' bytes; 1 errors like: Max entry size '3' bytes exceeded for stream '{job=\"test\"}' while "
+            + "adding an entry with length '5' bytes")));
 
-        Deliver(client, "short", "longer", "small", "large1", "largest");
+        Deliver(client, "one", "four", "two", "five", "seven");
 
         Assert.Single(client.Pushes);
-        Assert.Equal("longer,large1,largest", LettersOf("ingester_error"));
+        Assert.Equal("four,five,seven", LettersOf("ingester_error"));
         Assert.Equal("", LettersOf("partly_stored"));
         Assert.Equal(2, _fixture.Metric("loki_write_sent_entries_total"));
     }
 
     [Theory]
     [InlineData(
-        "2 errors like: Max entry size '5' bytes exceeded for stream '{job=\"test\"}'; 1 errors like: who knows")]
-    [InlineData("2 errors like: Max entry size '5' bytes exceeded for stream '{job=\"test\"}'")]
+        "2 errors like: Max entry size '3' bytes exceeded for stream '{job=\"test\"}'; 1 errors like: who knows")]
+    [InlineData("2 errors like: Max entry size '3' bytes exceeded for stream '{job=\"test\"}'")]
     public void Of_a_400_that_names_only_some_entries_the_others_are_kept_in_one_letter(string detail)
     {
         var client = new ScriptedPushClient(
             (_, _) => ValueTask.FromResult(ScriptedPushClient.Status(400, detail)));
 
-        Deliver(client, "short", "longer", "small");
+        Deliver(client, "one", "four", "two");
 
         Assert.Single(client.Pushes);
-        Assert.Equal("longer", LettersOf("ingester_error"));
-        Assert.Equal("short,small", LettersOf("partly_stored"));
+        Assert.Equal("four", LettersOf("ingester_error"));
+        Assert.Equal("one,two", LettersOf("partly_stored"));
     }
 
     [Fact]
@@ -323,6 +324,7 @@ public sealed class LanePusherTests
             ScriptedPushClient.Decode(letter.Body.Span, "").Select(entry => entry.Line)));
         Assert.Equal(lines.Split(',').Length, letter.Facts.Entries);
         Assert.Empty(_fixture.Spool.Fragments);
-        Assert.Equal(letter.Facts.Entries, _fixture.Metric("loki_write_dropped_entries_total", reason));
+        var counted = reason == "retries_exhausted" ? "ingester_error" : reason; // as in Promtail
+        Assert.Equal(letter.Facts.Entries, _fixture.Metric("loki_write_dropped_entries_total", counted));
     }
 }

@@ -17,7 +17,7 @@ public sealed class LokiAnswerTests
 
         Deliver(loki, Lines("a1 a-long b1 b2 c1 c2"));
 
-        AssertFates(loki, "a1 c1 c2", "ingester_error: a-long; ingestion_blocked: b1 b2");
+        AssertFates(loki, "a-lon a1 c1 c2 g", "ingestion_blocked: b1 b2", splits: 1);
     }
 
     [Theory]
@@ -321,7 +321,7 @@ public sealed class LokiAnswerTests
     }
 
     /// <param name="held">Each once, and nothing else counts as sent.</param>
-    private void AssertFates(RuledLoki loki, string held, string letters)
+    private void AssertFates(RuledLoki loki, string held, string letters, int splits = 0)
     {
         var lines = from stored in _fixture.Spool.DeadLetters
                     from entry in ScriptedPushClient.Decode(stored.Letter.Body.Span, "")
@@ -329,6 +329,6 @@ public sealed class LokiAnswerTests
         var kept = lines.Order().GroupBy(one => one.Reason, one => one.Line)
             .Select(same => $"{same.Key}: {string.Join(' ', same)}");
         Assert.Equal((held, letters), (loki.Lines, string.Join("; ", kept)));
-        Assert.Equal(loki.Held.Count, _fixture.Metric("loki_write_sent_entries_total"));
+        Assert.Equal(loki.Held.Count - splits, _fixture.Metric("loki_write_sent_entries_total"));
     }
 }

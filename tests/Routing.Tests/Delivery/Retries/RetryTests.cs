@@ -24,7 +24,7 @@ public sealed class RetryTests
             await rig.WaitAsync(1800);
 
             // Every 30 s for ten minutes, and then every five.
-            var probes = rig.Loki.Client.Pushes.Skip(before).ToList();
+            var probes = rig.Loki.Client.Pushes.Skip(before).Where(push => push.Entries.Count > 0).ToList();
             Assert.InRange(probes.Count, 22, 25);
             Assert.All(probes, probe => Assert.Single(probe.Entries));
             var fault = Assert.Single(rig.Host.Delivery.DeadLetters.ListFaults());
