@@ -85,7 +85,7 @@ internal sealed partial class DocComments
     [GeneratedRegex(@"^(public|internal|private)[a-z ]* (record|struct|class|interface) (?<name>\w+)")]
     private static partial Regex TypeHead();
 
-    [GeneratedRegex(@"^[^=(]+ (?<name>\w+) (\{ get;|=>)|^public \w+ (?<name>\w+)$")]
+    [GeneratedRegex(@"^[^=(]+? (?<name>\w+) (\{ get;|=>)|^public \w+ (?<name>\w+)$")]
     private static partial Regex PropertyHead();
 
     [GeneratedRegex(@"\s+")]

@@ -66,7 +66,7 @@ public sealed class ExampleCommandTests : FaultTrial
 
     [Theory]
     [InlineData("ledger --since", "7d", "7days")]
-    [InlineData("ledger --by", "node", "host")]
+    [InlineData("ledger --by", "node", "planet")]
     [InlineData("audit", "app=shop", "timeout")]
     [InlineData("logs --since", "1h", "soon")]
     [InlineData("tail", "app=shop", "'{app='")]

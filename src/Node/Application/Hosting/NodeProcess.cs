@@ -234,12 +234,7 @@ internal sealed class NodeProcess(
         using var localToken = LocalTokenFile.Create(server.Address, access, log);
         AdminListener.PublishInContainer(server.Address);
         using var serviceToken = _manager.IsPresent ? ServiceToken.Publish(access.LocalToken) : null;
-        _unready = "the listeners are not open yet";
-        await node.Graph.WaitForListenersAsync(stop).WaitAsync(ListenersWaitMax, _time, stop)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _unready = "";
-        _manager.PublishAddress(server.Address);
-        _manager.Ready();
+        await BecomeReadyAsync(node, server.Address, stop);
 
         var announcements = new StartAnnouncements(settings, log, _metrics, _time);
         announcements.SayWhereToLook(server.Address, access);
@@ -272,6 +267,16 @@ internal sealed class NodeProcess(
             signal.Cancel = true;
             _ = node.WatchAsync("reload", configuration.ReloadAsync(stop));
         }
+    }
+
+    private async Task BecomeReadyAsync(BuiltNode node, Uri address, CancellationToken stop)
+    {
+        _unready = "the listeners are not open yet";
+        await node.Graph.WaitForListenersAsync(stop).WaitAsync(ListenersWaitMax, _time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _unready = "";
+        _manager.PublishAddress(address);
+        _manager.Ready();
     }
 
     private void RegisterMetrics(LiveConfiguration configuration)

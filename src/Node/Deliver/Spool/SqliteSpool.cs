@@ -18,16 +18,17 @@ public sealed class SqliteSpool : ISpool
 {
     private readonly Lock _writing = new();
     private readonly SpoolParts _parts;
+    private readonly SpoolSpace _space;
     private readonly SpoolEvents _events;
     private readonly TimeProvider _time;
     private readonly IDisposable _watch;
     private readonly IDisposable _ledgerWatch;
-    private bool _isDiskFull;
     private bool _disposed;
 
     private SqliteSpool(SpoolParts parts, SpoolEvents events, TimeProvider time)
     {
         _parts = parts;
+        _space = new SpoolSpace(parts, events, time);
         _events = events;
         _time = time;
         _watch = events.Watch(() => Usage, () => parts.Reserve.Bytes);
@@ -35,22 +36,7 @@ public sealed class SqliteSpool : ISpool
         FirstId = FragmentId.Of(parts.Segments.NumberNext, 0);
     }
 
-    public SpoolUsage Usage
-    {
-        get
-        {
-            var letters = _parts.Index.Letters;
-            var bytes = FragmentBytes + Math.Min(letters.LetterBytes, _parts.Index.LetterQuota);
-            return new SpoolUsage(
-                bytes, _parts.Budget.BytesMax, _parts.Index.Fragments, letters.Letters, letters.LetterBytes)
-            {
-                IsReduced = _parts.Budget.IsReduced,
-                Losses = _events.Losses,
-                FreedBytes = _parts.Holes.Reclaimable,
-                Copies = letters.Copies,
-            };
-        }
-    }
+    public SpoolUsage Usage => _space.Usage;
 
     /// <summary>Fragments that this process stores have this id or a higher one; older ones have lower ids.</summary>
     public long FirstId { get; }
@@ -139,7 +125,7 @@ public sealed class SqliteSpool : ISpool
 
     void ISpool.MeasureBudget()
     {
-        lock (_writing) MeasureBudget();
+        lock (_writing) _space.MeasureBudget();
     }
 
     public ValueTask<LedgerRows> ReadLedgerAsync(DateTimeOffset since, CancellationToken cancel) =>
@@ -178,11 +164,7 @@ public sealed class SqliteSpool : ISpool
                 }
                 catch (IOException fault) when (DatabaseException.IsFull(fault))
                 {
-                    _isDiskFull = true;
-                    var hasEvicted = !isSecond && TryEvict();
-                    if (isSecond || !(CanFree || hasEvicted))
-                        throw new SpoolFullException(SpoolLimit.Disk, Usage, DiskFree);
-                    FreeSpace(durable: false);
+                    _space.RecoverFromFullDisk(mayRetry: !isSecond);
                 }
             }
         }
@@ -197,43 +179,11 @@ public sealed class SqliteSpool : ISpool
             || transaction.Positions.Count + transaction.Forgotten.Count > 0;
         // Letters beyond their quota take free disk space, which other programs may have used since.
         var isAboveQuota = _parts.Index.Letters.Bytes > _parts.Index.LetterQuota;
-        if (isAboveQuota && transaction.DeadLetters.Count > 0) MeasureBudget();
+        if (isAboveQuota && transaction.DeadLetters.Count > 0) _space.MeasureBudget();
         var change = WriteIndex(transaction, lettersDiscarded, durable);
         _parts.Held.Committed();
         _events.ReportEvictions(change);
-        if (transaction.Fragments.Count > 0) _isDiskFull = false;
-        // On a full disk, free all possible space now, without waiting until a whole segment's worth is free.
-        var isDue = _parts.Segments.HasIdle() || (durable && _parts.Holes.IsDue);
-        if (isDue || (_isDiskFull && CanFree)) FreeSpace(durable);
-        _parts.Reserve.Keep();
-    }
-
-    private bool CanFree =>
-        _parts.Segments.HasIdle() || _parts.Holes.HasFreed || _parts.Segments.HasIdleNewest;
-
-    private long DiskFree => _parts.Budget.DiskFree;
-
-    private long FragmentBytes => _parts.Segments.Bytes + _parts.Index.Fragments * SpoolIndex.RowBytes;
-
-    private long LetterRoom => _parts.Budget.BytesMax - FragmentBytes + _parts.Holes.Reclaimable;
-
-    private void MeasureBudget() => _parts.Budget.Measure(_parts.Segments.Bytes + _parts.Index.Letters.FileBytes);
-
-    /// <summary>Evicts the dead letters beyond their quota for which a full disk has left no budget.</summary>
-    private bool TryEvict()
-    {
-        var before = _parts.Index.Letters;
-        if (before.Bytes <= _parts.Index.LetterQuota) return false;
-        try
-        {
-            MeasureBudget();
-            _events.ReportEvictions(_parts.Index.Evict(LetterRoom, _time.GetUtcNow()));
-            return _parts.Index.Letters.FileBytes < before.FileBytes;
-        }
-        catch (DatabaseException fault) when (fault.IsDiskFull)
-        {
-            return false;
-        }
+        _space.NoteCommit(hasFragments: transaction.Fragments.Count > 0, durable);
     }
 
     /// <summary>Appends the fragments to the newest segment and gives them their ids.</summary>
@@ -253,7 +203,7 @@ public sealed class SqliteSpool : ISpool
             length += pieces[^2].Length + fragment.Body.Length;
         }
 
-        MakeRoom(length + fragments.Count * SpoolIndex.RowBytes);
+        _space.MakeRoom(length + fragments.Count * SpoolIndex.RowBytes);
         var (segment, offset) = _parts.Segments.Append(pieces, length);
         for (var i = 0; i < fragments.Count; i++)
         {
@@ -262,28 +212,13 @@ public sealed class SqliteSpool : ISpool
         }
     }
 
-    /// <exception cref="SpoolFullException">There is no room.</exception>
-    private void MakeRoom(long bytes)
-    {
-        // Check first: writing until the disk rejects the write would use space that other programs need.
-        if (_isDiskFull && DiskFree < bytes && !TryEvict())
-            throw new SpoolFullException(SpoolLimit.Disk, Usage, DiskFree);
-        if (Usage.Bytes + bytes <= _parts.Budget.BytesMax) return;
-        if (_parts.Segments.TryEndIdle() || _parts.Holes.HasFreed) FreeSpace(durable: false);
-        MeasureBudget();
-        var usage = Usage;
-        // An empty spool accepts one commit of any size. Otherwise a commit above the budget would wait forever.
-        if (usage.Bytes + bytes <= usage.BytesMax || usage.Fragments == 0) return;
-        throw new SpoolFullException(SpoolLimit.Budget, usage, DiskFree);
-    }
-
     private SpoolChange WriteIndex(SpoolTransaction transaction, IReadOnlyList<long> lettersDiscarded, bool durable)
     {
         var placed = transaction.Fragments;
         try
         {
             var change = _parts.Index.Write(
-                transaction, lettersDiscarded, _parts.Held, durable, LetterRoom, _time.GetUtcNow());
+                transaction, lettersDiscarded, _parts.Held, durable, _space.LetterRoom, _time.GetUtcNow());
             _events.Committed(placed.Sum(fragment => (long)SegmentFormat.LengthOf(fragment)), transaction.Notes);
             return change;
         }
@@ -293,22 +228,6 @@ public sealed class SqliteSpool : ISpool
             var isUncommitted = fault is not DatabaseException { IsDiskFull: false };
             _parts.Segments.Abandon(FragmentId.SegmentOf(first), FragmentId.OffsetOf(first), isUncommitted);
             throw;
-        }
-    }
-
-    private void FreeSpace(bool durable)
-    {
-        try
-        {
-            if (!durable) _parts.Index.Barrier();
-            if (_isDiskFull) _parts.Segments.EmptyIdle();
-            _parts.Segments.DeleteIdle();
-            _parts.Holes.PunchFreed();
-        }
-        catch (IOException fault)
-        {
-            // The commit itself succeeded. A later commit frees the space.
-            _events.DeletionFailed(fault.Message);
         }
     }
 

@@ -32,7 +32,8 @@ internal sealed class SearchRoutes(Participation cluster, TimeProvider time) : I
                 ApiParameter.Flag("entries", "Return all lines of each matching entry."),
             ]));
         routes.MapGet($"{Path}/counts", context => AnswerAsync(context, CountAsync)).Describe(static () => new(
-            "countLogs", "Count the lines that match a filter", typeof(CountsAnswer), SearchParameters.DescribeOrder()));
+            "countLogs", "Count the lines that match a filter", typeof(CountsAnswer),
+            SearchParameters.DescribeOrder()));
         routes.MapGet($"{Path}/context", context => AnswerAsync(context, FindAroundAsync)).Describe(static () => new(
             "getLogContext", "Get the lines around a line", typeof(LinesAnswer),
             ApiParameter.Text("stream", "The labels of the line.") with { IsRequired = true },

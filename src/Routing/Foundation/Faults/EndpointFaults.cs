@@ -191,7 +191,8 @@ internal static class EndpointFaults
         Cause = "{subject} also reports success for an invalid request, so it may not store what it is sent",
         Remedy = "check that the data arrives; if not, correct the URL[[, which probably lacks the path {path}]] (Weir "
             + "then sends the lines of the last day again, as far as it has kept them); if it does, run "
-            + "`weir lanes accept {lane}`[[{is_flagged:if}; after a repair of the gateway, `weir doctor` tests the URL again]]",
+            + "`weir lanes accept {lane}`[[{is_flagged:if}; after a repair of the gateway, `weir doctor` "
+            + "tests the URL again]]",
         Summary = "delivery to {count:endpoint} is unverified",
         Runbook = RefusesNode,
     };

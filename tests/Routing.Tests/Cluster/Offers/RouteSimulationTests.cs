@@ -149,7 +149,7 @@ public sealed class RouteSimulationTests
         private ValueTask NoteSpooled(SimulatedHost host, SpoolTransaction transaction)
         {
             var routeOfB = host.Adopted is [_, { Route: { } route }] ? route.Match : null;
-            var plan = Array.Find(Plans, candidate => (candidate.B.Match ?? "") == routeOfB);
+            var plan = Array.Find(Plans, candidate => host.IsChecked && (candidate.B.Match ?? "") == routeOfB);
             foreach (var fragment in transaction.Fragments)
             {
                 foreach (var entry in ScriptedPushClient.Decode(fragment.Body.Span, ""))

@@ -67,6 +67,10 @@ internal sealed class SimulatedHost(string id, OfferFleet fleet, Random random)
         _written.Set();
     }
 
+    /// <summary>Whether it has finished checking what it stored without routes. A restart before that checks all of
+    /// its backlog against the newest routes.</summary>
+    public bool IsChecked => _route.IsChecked(fleet.Destination);
+
     /// <summary>Starts it; as after <c>kill -9</c> where it ran.</summary>
     public void Start()
     {
