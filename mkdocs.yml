@@ -99,8 +99,8 @@ nav:
       - reference/monitoring.md
   - Reference:
       - reference/components/README.md
-      - Running without a configuration: reference/components.md
-      - reference/commands.md
+      - Rules for all components: reference/components.md
+      - reference/built-in-configuration.md
       - reference/command-line.md
       - reference/environment.md
       - reference/api.md
@@ -117,19 +117,19 @@ nav:
           - reference/alert-rules.md
       - Logs:
           - Files: reference/files.md
-          - reference/syslog.md
-          - Push API: reference/source-api.md
+          - reference/components/loki.source.syslog.md
+          - reference/components/loki.source.api.md
           - reference/templates.md
-          - reference/secret-filter.md
-          - loki.write: reference/loki-write.md
+          - reference/components/loki.secretfilter.md
+          - reference/components/loki.write.md
           - reference/answers.md
           - reference/dead-letters.md
           - TLS, proxies and timeouts: reference/connections.md
       - Metrics:
-          - reference/scraping.md
+          - reference/components/prometheus.scrape.md
           - reference/prometheus-operator.md
           - reference/exporters.md
-          - reference/remote-write.md
+          - reference/components/prometheus.remote_write.md
       - reference/opentelemetry.md
       - reference/ottl.md
   - Contribute:

@@ -4,7 +4,7 @@ namespace Weir.Node.Migrations;
 
 /// <summary>Fills in the fields that earlier releases did not write to the record of a container engine. It runs when
 /// the file is loaded.</summary>
-/// <seealso href="docs/formats/service-record.md"/>
+/// <seealso href="docs/formats/records.md"/>
 internal static class EngineRecords
 {
     public static void Upgrade(EngineRecord record)

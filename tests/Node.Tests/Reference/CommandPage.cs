@@ -12,9 +12,7 @@ internal static class CommandPage
 
     public static string Write()
     {
-        var text = new StringBuilder(
-            "# Command line\n\n[commands.md](commands.md) shows how to use the commands. "
-            + "This page lists all of them with their options.\n\n## Shared options\n\n");
+        var text = new StringBuilder("## Shared options\n\n");
         var paths = CommandTree.Walk(WeirCommand.Create()).Skip(1).ToList();
         var shared = paths.SelectMany(path => path.Options).Select(RowOf).CountBy(row => row)
             .Where(row => row.Value >= SharingCommandsMin).Select(row => row.Key).DistinctBy(row => row.Name).ToList();

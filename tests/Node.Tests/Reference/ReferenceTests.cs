@@ -138,7 +138,12 @@ public sealed partial class ReferenceTests
     }
 
     [Fact]
-    public void The_command_line_is_described_as_it_is() => AssertWritten("command-line.md", CommandPage.Write());
+    public void The_command_line_is_described_as_it_is()
+    {
+        var written = File.ReadAllText(Path.Combine(Folder, "command-line.md")).Split(Mark)[0];
+
+        AssertWritten("command-line.md", $"{written}{Mark}\n\n{CommandPage.Write()}");
+    }
 
     [Fact]
     public void The_OpenAPI_description_matches_the_routes_and_their_types() =>

@@ -9,7 +9,7 @@ namespace Weir.Node.Collect.Sources;
 /// <summary>Decides what a source does while Weir may not read the positions file of Promtail or Alloy. If Weir's
 /// storage is new, the source waits, because without the file it would send all old lines again. If the storage has
 /// been in use, the source starts without the file and reports a warning.</summary>
-/// <seealso href="docs/formats/source-records.md"/>
+/// <seealso href="docs/formats/positions.md"/>
 internal sealed class LegacyAccess(IComponentHost host, ISourcePositions positions)
 {
     public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);

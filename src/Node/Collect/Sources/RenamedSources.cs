@@ -6,7 +6,7 @@ namespace Weir.Node.Collect.Sources;
 
 /// <summary>Moves positions to a source from the sources of its type that no longer exist and had the same
 /// <see cref="SourceRoute"/>, so that a new name sends nothing twice. Thread-safe.</summary>
-/// <seealso href="docs/formats/source-records.md"/>
+/// <seealso href="docs/formats/positions.md"/>
 internal sealed class RenamedSources(IComponentHost host, ISourcePositions positions) : IDisposable
 {
     private const string RouteComponent = "source routes";

@@ -11,7 +11,7 @@ namespace Weir.Node.Collect.Sources;
 
 /// <summary>Identifies where the lines of a source go: the endpoints, and the settings that choose a tenant. The names
 /// of components do not count, so a route stays the same when its components are renamed.</summary>
-/// <seealso href="docs/formats/source-records.md"/>
+/// <seealso href="docs/formats/positions.md"/>
 internal static class SourceRoute
 {
     private const string TenantHeader = "X-Scope-OrgID";

@@ -12,7 +12,7 @@ namespace Weir.Node.Operate.Search;
 /// that are older than a day.</summary>
 /// <param name="Age">The configured retention.</param>
 /// <param name="Former">The earlier retention, which applies until <paramref name="AppliesAt"/>.</param>
-/// <seealso href="docs/formats/store-retention.md"/>
+/// <seealso href="docs/formats/store-blocks.md"/>
 internal sealed partial record CopyRetention(
     TimeSpan Age, TimeSpan Former = default, DateTimeOffset AppliesAt = default)
 {

@@ -20,7 +20,7 @@ internal sealed record StoreGap(long From, long To)
 
 /// <summary>Records the periods in which a node sent lines without storing them. Downtime is not a gap, because the
 /// node reads those lines later. Thread-safe.</summary>
-/// <seealso href="docs/formats/store-gaps.md"/>
+/// <seealso href="docs/formats/store-blocks.md"/>
 internal sealed class StoreGaps
 {
     /// <summary>The maximum number of gaps. Beyond it, the oldest are merged, except the first, which can mark the

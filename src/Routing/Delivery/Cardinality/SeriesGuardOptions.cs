@@ -13,7 +13,7 @@ public enum SeriesGuardAction
 }
 
 /// <summary><c>series_guard</c> limits the number of active series.</summary>
-/// <seealso href="docs/reference/remote-write.md"/>
+/// <seealso href="docs/reference/components/prometheus.remote_write.md"/>
 public sealed record SeriesGuardOptions
 {
     /// <summary>Maximum number of active series per tenant on this node. A series is active until 20 minutes after its

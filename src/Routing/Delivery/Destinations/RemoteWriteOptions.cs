@@ -208,7 +208,7 @@ public sealed record RemoteWriteEndpointOptions : IValidated, IEndpointOptions
 
 /// <summary><c>queue_config</c> sets how samples are buffered and sent. They are buffered in the spool, so some
 /// arguments of Prometheus' in-memory queue have no effect.</summary>
-/// <seealso href="docs/reference/remote-write.md"/>
+/// <seealso href="docs/reference/components/prometheus.remote_write.md"/>
 public sealed record RemoteWriteQueueOptions : IValidated
 {
     /// <summary>Has no effect: the queue in front of the spool is limited in bytes.</summary>

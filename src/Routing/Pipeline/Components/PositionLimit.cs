@@ -7,7 +7,7 @@ namespace Weir.Routing.Pipeline.Components;
 /// and not an age, because a disk or a container engine may return after any time, and logs without a position would be
 /// sent again. Not thread-safe.</summary>
 /// <param name="missingMin">The lowest value of <see cref="MissingMax"/>. Only tests change it.</param>
-/// <seealso href="docs/formats/source-records.md"/>
+/// <seealso href="docs/formats/positions.md"/>
 internal sealed class PositionLimit(
     string component, ISourcePositions positions, int missingMin = PositionLimit.MissingMin)
 {

@@ -9,7 +9,7 @@ namespace Weir.Routing.Pipeline.Components;
 /// <summary>Reports a note when a log of the component disappeared while Weir could not read it, so that lines may have
 /// been missed. If there is evidence of unread lines, the source counts a loss instead of calling this class. The note
 /// lasts an hour, also across restarts. Thread-safe.</summary>
-/// <seealso href="docs/formats/source-records.md"/>
+/// <seealso href="docs/formats/positions.md"/>
 internal sealed class SourceGaps(string component, ISourcePositions positions, TimeProvider time)
 {
     private const string Version = "1";

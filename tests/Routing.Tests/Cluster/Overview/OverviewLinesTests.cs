@@ -7,6 +7,7 @@ using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
 using static Weir.Routing.Tests.Cluster.Overview.ClusterOverviewTests;
+using static Weir.Routing.Tests.Cluster.Overview.ReportedFaults;
 
 namespace Weir.Routing.Tests.Cluster.Overview;
 

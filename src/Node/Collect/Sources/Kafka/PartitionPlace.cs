@@ -10,7 +10,7 @@ namespace Weir.Node.Collect.Sources.Kafka;
 /// offset, it distinguishes a recreated topic from the old one.</param>
 /// <param name="Obsolete">The offset that the group had before the topic was recreated or truncated. A group that still
 /// has this offset counts as having none.</param>
-/// <seealso href="docs/formats/kafka-positions.md"/>
+/// <seealso href="docs/formats/positions.md"/>
 internal readonly record struct PartitionPlace(
     long Committed, long TimestampMax = PartitionPlace.None, long Obsolete = PartitionPlace.None)
 {

@@ -8,7 +8,7 @@ namespace Weir.Node.Watch.HostChecks.Containers;
 
 /// <summary>Keeps the <see cref="EngineRecord"/> of one engine across restarts. One writer at a time.</summary>
 /// <param name="folder">The folder of the file; null disables storing.</param>
-/// <seealso href="docs/formats/service-record.md"/>
+/// <seealso href="docs/formats/records.md"/>
 internal sealed class RecordFile(string? folder, string address)
     : ChecksumFile(folder, $"services-{XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(address)):x16}")
 {

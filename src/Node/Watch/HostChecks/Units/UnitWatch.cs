@@ -7,7 +7,7 @@ namespace Weir.Node.Watch.HostChecks.Units;
 
 /// <summary>Watches the services and mounts of the host's systemd. It lists them once for each connection, and then
 /// sleeps until systemd signals a change.</summary>
-/// <seealso href="docs/formats/unit-record.md"/>
+/// <seealso href="docs/formats/records.md"/>
 internal sealed class UnitWatch : IServicePlatform
 {
     public const string Socket = "/run/dbus/system_bus_socket";
