@@ -161,7 +161,8 @@ public sealed class DeliveryFaultTests : DeliveryTrial
         Respond(204);
         Append("two");
         await ExpectHealthyAsync();
-        await UntilAsync("the note", async () => await AskAsync("status") == 0 && $"{Output}".Contains("retried]"));
+        await UntilAsync(
+            "the note", async () => await AskAsync("status") == 0 && $"{Output}".Contains("[rejected.retried]"));
         await StopAsync();
         await StartAsync(Configure(endpoint));
 

@@ -12,7 +12,7 @@ public sealed partial class PromtailRemedyTests : FaultTrial
     private string LogPath => Path.Combine(Folder.FullName, "it's.log");
 
     [Fact]
-    public async Task Lines_that_are_too_far_behind_arrive_after_adding_the_printed_comment()
+    public async Task Lines_that_are_too_far_behind_arrive_after_removing_the_printed_comment()
     {
         var rules = new LokiRules(Time);
         var stored = 0;
@@ -21,11 +21,13 @@ public sealed partial class PromtailRemedyTests : FaultTrial
         Loki = new((push, _) => new(rules.Take(push.Entries, 0, _ => Interlocked.Increment(ref stored))));
         await File.WriteAllLinesAsync(LogPath, [$"{Time.GetUtcNow().AddHours(-2).ToUnixTimeSeconds()}"]);
         var file = Configure("- regex: {expression: '(?P<t>.*)'}\n- timestamp: {source: t, format: Unix}");
-        await StartAsync(file);
+        const string Comment = "# weir: time_sharding: false";
+        await StartAsync($"{file}\n{Comment}");
         await ExpectProblemsAsync("rejected.too_far_behind");
         Assert.DoesNotMatch(AlloySetting(), $"{Output} {string.Join(' ', Faults)}");
 
-        await ReloadAsync($"{file}\n{Output.ToString().Split('"').Single(part => part.StartsWith('#'))}");
+        Assert.Contains(Comment, $"{Output}");
+        await ReloadAsync(file);
         Assert.Equal(0, await AskAsync("deadletters", "resend", "--all"));
 
         await UntilAsync("the late line", () => Volatile.Read(ref stored) == 1);

@@ -114,6 +114,7 @@ public sealed class LedgerScopeTests : OperatorTrial
         Assert.Equal(HttpStatusCode.NotFound, (await rig.Admin.GetAsync($"{path}?tenant=ads")).Status);
         var limit = Assert.Single(limits.EnumerateArray());
         Assert.Equal("unknown 5", $"{limit.GetProperty("state")} {limit.GetProperty("limit_bytes_per_second")}");
+        await rig.UntilAsync($"{TenantRoutes.Path}?tenant=shop", answer => $"{answer}".Contains("\"shop\""));
         var routes = rig.Part.Routes.OfType<TenantRoutes>().Single();
         Assert.False(await routes.IsKnownAsync("shpo", default));
         Assert.True(await routes.IsKnownAsync("shop", default));

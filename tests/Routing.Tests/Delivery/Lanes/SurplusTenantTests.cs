@@ -107,6 +107,7 @@ public sealed class SurplusTenantTests
         Assert.Equal(room.BytesMax / MemoryCosts.Tenant, admitted);
         Assert.True(new DestinationTenants(room).TryUse("of another destination", settings));
         var fault = flooded.ReachedLimit!.Value.CreateFault("tenants", "they wait");
+        Assert.Equal("component.memory_limit", fault.Kind.Code);
         var roomy = new DestinationTenants(new HeapRoom(long.Parse(fault["memory"], null) * 3 / 4));
         Assert.All(DeliveryFixture.Numbered(1000), tenant => Assert.True(roomy.TryUse(tenant, settings)));
         Assert.False(roomy.TryUse("one more", settings));

@@ -68,7 +68,7 @@ public sealed class PushLimitsTests
         Assert.Throws<PushTooLargeException>(() => share.Hold(80 * MiB));
 
         var fault = Assert.Single(faults);
-        Assert.Equal(ListenerFaults.TooLargeForMemory, fault.Kind);
+        Assert.Equal("listener.too_large_for_memory", fault.Kind.Code);
         var heapBytes = long.Parse(fault["memory"], null) * 3 / 4;
         using var later = new PushBudget(new SourceMemory(heapBytes).GetAccount("a")).Open();
         later.Hold(80 * MiB);
@@ -94,11 +94,10 @@ public sealed class PushLimitsTests
         using var share = new PushBudget(new SourceMemory(heapBytes: 96 * MiB).GetAccount("a")).Open();
         var context = new DefaultHttpContext();
         context.Request.Body = new MemoryStream(new byte[100]);
+        context.Request.Body.Close(); // a read would throw another exception
         context.Request.ContentLength = 60 * MiB;
 
         await Assert.ThrowsAsync<PushTooLargeException>(() => PushReader.ReadAsync(context, 100 * MiB, share, default));
-
-        Assert.Equal(0, context.Request.Body.Position);
     }
 
     [Theory]
