@@ -50,6 +50,27 @@ public sealed class FleetSearchTests : SearchTrial
         Assert.Equal("/a.log", found.GetProperty("lines")[0].GetProperty("source").GetString());
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(40)]
+    [InlineData(700)]
+    public async Task Many_matches_have_the_context_that_grep_gives_them(int linesPerMatch)
+    {
+        var random = new Random(linesPerMatch);
+        var lines = Enumerable.Range(0, 3000)
+            .Select(number => $"n{number} {(random.Next(linesPerMatch) == 0 ? "hit" : "other")}").ToList();
+        var store = OpenStore();
+        Push(store, """{"job":"j"}""", [.. lines.Select((line, number) => (number - lines.Count, line))]);
+        await using var node = await JoinAsync("a", new StoreSearch(store, Labels));
+
+        var printed = await LogsAsync(node, 0, "hit", "-C", "2", "--since", "2d", "-n", "2000");
+
+        var hits = lines.Index().Where(line => line.Item.Contains("hit")).Select(line => line.Index).ToHashSet();
+        var expected = lines.Where((_, number) => Enumerable.Range(number - 2, 5).Any(hits.Contains));
+        Assert.Equal(expected, printed.Split(" | ").Where(line => line.Contains(" n")).Select(line =>
+            line[(line.IndexOf(" n", StringComparison.Ordinal) + 1)..]));
+    }
+
     [Fact]
     public async Task A_slow_search_holds_up_no_other_request_and_ends_when_its_caller_leaves()
     {

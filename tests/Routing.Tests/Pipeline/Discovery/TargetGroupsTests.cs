@@ -17,6 +17,25 @@ public sealed class TargetGroupsTests
         ',', target.Where(label => label.Key != From.Item1).OrderBy(label => label.Key, StringComparer.Ordinal)
             .Select(label => $"{label.Key}={label.Value}"));
 
+    [Fact]
+    public void The_next_version_of_a_document_keeps_the_objects_of_its_unchanged_targets()
+    {
+        var cache = new TargetGroupCache();
+        var before = ReadVersion("""[{"targets":["a:1"]},{"targets":["b:1"]}]""");
+        Assert.False(TargetGroups.TryRead("""[{"targets":["b:1"]},{""", false, From, out _, out _, out _, cache));
+
+        var after = ReadVersion("""[{"targets":["b:1"],"labels":{"env":"dev"}},{"targets":["a:1"]}]""");
+
+        Assert.Equal(["__address__=b:1,env=dev", "__address__=a:1"], after.Select(Text));
+        Assert.Same(before[0], after[1]);
+
+        IReadOnlyList<IReadOnlyDictionary<string, string>> ReadVersion(string text)
+        {
+            Assert.True(TargetGroups.TryRead(text, isYaml: false, From, out var targets, out _, out _, cache));
+            return targets;
+        }
+    }
+
     [Theory]
     [InlineData("[]", "")]
     [InlineData("[{\"targets\":[\"a:1\",\"b:2\"],\"labels\":{\"env\":\"dev\"}},{\"targets\":[\"c\"]}]",
