@@ -6,7 +6,7 @@ using Weir.Routing.Cluster.Paths;
 
 namespace Weir.Bench.Fleet;
 
-/// <summary>Thousands of hosts with few lines on one writer. This process stands for all of them.</summary>
+/// <summary>Thousands of hosts with few lines on several writers. This process stands for all of them.</summary>
 internal static class CrowdScenario
 {
     private const int JoinsAtOnce = 16;
@@ -23,16 +23,20 @@ internal static class CrowdScenario
         var latencies = new Latencies();
         await using var sink = new Sink(long.MaxValue, latencies.Note);
         await using var fleet = new LocalFleet(setup, "fleet");
-        await fleet.StartWritersAsync(1, await sink.StartAsync());
+        await fleet.StartWritersAsync(setup.GetNumber("--writers", 3), await sink.StartAsync());
         var token = JoinToken.Read(await File.ReadAllTextAsync(fleet.HostTokenFile));
-        var hosts = Enumerable.Range(0, count).Select(number => new LightHost(number, token)).ToList();
-        var writer = fleet.Writers[0];
-        var emptyMebibytes = writer.Cost.Mebibytes;
+        var movesLink = setup.FindOption("--fixed-links") is null;
+        var hosts = Enumerable.Range(0, count).Select(i => new LightHost(i, token) { MovesLink = movesLink }).ToList();
+        var emptyMebibytes = fleet.Writers.Sum(writer => writer.Cost.Mebibytes);
         PrintHead(emptyMebibytes);
         try
         {
             var joining = await MeasureAsync("joining", () => Parallel.ForEachAsync(
                 hosts, new ParallelOptions { MaxDegreeOfParallelism = JoinsAtOnce }, (host, _) => host.JoinAsync()));
+            hosts.ForEach(host => host.IsSilent = true);
+            await Task.Delay(every);
+            var silent = await MeasureAsync("silence", () => Task.Delay(duration));
+            hosts.ForEach(host => host.IsSilent = false);
             var reporting = await MeasureAsync("reports alone", () => Task.Delay(duration));
             string? checkFailure = null;
             if (setup.FindOption("--no-check") is null)
@@ -40,12 +44,12 @@ internal static class CrowdScenario
             await MeasureAsync("first lines", () => OfferAsync(2 * every)); // a host keeps its second call
             latencies.Take();
             var delivering = await MeasureAsync("lines", () => OfferAsync(duration));
-            PrintUnitCosts(count, emptyMebibytes, joining, reporting, delivering);
+            PrintUnitCosts(count, emptyMebibytes, [joining, silent, reporting, delivering]);
             var (median, high) = latencies.Take();
             Console.WriteLine($"Latency from the fragment's making: median {median} ms, 99 % {high} ms.");
             if (count >= AskedMax) await Task.WhenAll(OfferAsync(duration), TimeStatusAsync(setup, fleet));
-            if (await fleet.ReadMetricAsync("weir_fleet_hosts") is var linked && linked < count)
-                throw new InvalidDataException($"the writer has links of {linked} hosts, not of {count}");
+            if (await fleet.SumMetricAsync("weir_fleet_hosts") is var linked && linked < count)
+                throw new InvalidDataException($"the writers have links of {linked} hosts, not of {count}");
             if (checkFailure is not null) throw new InvalidDataException(checkFailure);
         }
         finally
@@ -53,43 +57,51 @@ internal static class CrowdScenario
             await Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));
         }
 
-        (long Reports, long Fragments) Count() => (hosts.Sum(host => host.Reports), hosts.Sum(host => host.Fragments));
-
         // The hosts take turns evenly.
         async Task OfferAsync(TimeSpan lasting)
         {
             await Task.WhenAll(hosts.Select((host, i) => host.OfferAsync(every * i / count, every, lasting)));
-            await Setup.AwaitLinesAsync(sink, Count().Fragments * LightFragment.Lines);
+            await Setup.AwaitLinesAsync(sink, hosts.Sum(host => host.Fragments) * LightFragment.Lines);
         }
 
-        async Task<Phase> MeasureAsync(string phase, Func<Task> run)
-        {
-            var (cpu, before, pushes) = (writer.Cost.CpuSeconds, Count(), sink.Requests);
-            var started = Stopwatch.GetTimestamp();
-            await run();
-            var (seconds, cost, now) = (Stopwatch.GetElapsedTime(started).TotalSeconds, writer.Cost, Count());
-            Console.WriteLine(
-                $"| {phase} | {seconds:F1} | {(cost.CpuSeconds - cpu) / seconds:F3} | {cost.Mebibytes} MB "
-                + $"| {cost.PeakMebibytes} MB | {(now.Reports - before.Reports) / seconds:F0} "
-                + $"| {(now.Fragments - before.Fragments) / seconds:F0} | {(sink.Requests - pushes) / seconds:F0} |");
-            return new Phase(
-                cost.CpuSeconds - cpu, cost.Mebibytes, now.Reports - before.Reports, now.Fragments - before.Fragments);
-        }
+        Task<Phase> MeasureAsync(string name, Func<Task> run) => MeasurePhaseAsync(name, run, fleet, hosts, sink);
+    }
+
+    private static async Task<Phase> MeasurePhaseAsync(
+        string name, Func<Task> run, LocalFleet fleet, List<LightHost> hosts, Sink sink)
+    {
+        var (before, pushes, started) = (Read(), sink.Requests, Stopwatch.GetTimestamp());
+        await run();
+        var now = Read();
+        var phase = new Phase(
+            Stopwatch.GetElapsedTime(started).TotalSeconds, now.CpuSeconds - before.CpuSeconds, now.Mebibytes,
+            now.Reports - before.Reports, now.Fragments - before.Fragments);
+        Console.WriteLine(
+            $"| {name} | {phase.Seconds:F1} | {phase.Cores:F3} | {phase.Mebibytes} MB "
+            + $"| {fleet.Writers.Sum(writer => writer.Cost.PeakMebibytes)} MB | {phase.Reports / phase.Seconds:F0} "
+            + $"| {phase.Fragments / phase.Seconds:F0} | {(sink.Requests - pushes) / phase.Seconds:F0} |");
+        return phase;
+
+        Phase Read() => new(
+            0, fleet.Writers.Sum(writer => writer.Cost.CpuSeconds), fleet.Writers.Sum(writer => writer.Cost.Mebibytes),
+            hosts.Sum(host => host.Reports), hosts.Sum(host => host.Fragments));
     }
 
     private static void PrintHead(long emptyMebibytes)
     {
-        Console.WriteLine($"The writer without hosts: {emptyMebibytes} MB.");
-        Console.WriteLine("| phase | seconds | writer, cores | RSS | peak RSS | reports/s | fragments/s | pushes/s |");
+        Console.WriteLine($"All figures are sums over the writers. Without hosts: {emptyMebibytes} MB.");
+        Console.WriteLine("| phase | seconds | cores | RSS | peak RSS | reports/s | fragments/s | pushes/s |");
         Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|---:|");
     }
 
-    private static void PrintUnitCosts(int count, long emptyMebibytes, Phase joining, Phase reporting, Phase delivering)
+    private static void PrintUnitCosts(int count, long emptyMebibytes, Phase[] phases)
     {
-        var reportSeconds = reporting.CpuSeconds / reporting.Reports;
-        var offerSeconds = (delivering.CpuSeconds - delivering.Reports * reportSeconds) / delivering.Fragments;
-        Console.WriteLine($"The writer's CPU ms: {1000 * joining.CpuSeconds / count:F2} for an enrolment, "
-            + $"{1000 * reportSeconds:F3} for a report, {1000 * offerSeconds:F3} for an offer. Its KB for a host: "
+        var (joining, silent, reporting, delivering) = (phases[0], phases[1], phases[2], phases[3]);
+        var reportSeconds = (reporting.Cores - silent.Cores) * reporting.Seconds / reporting.Reports;
+        var offersSeconds = (delivering.Cores - silent.Cores) * delivering.Seconds - delivering.Reports * reportSeconds;
+        Console.WriteLine($"The writers' CPU ms: {1000 * joining.CpuSeconds / count:F2} for an enrolment, "
+            + $"{60_000 * silent.Cores / count:F3} for a minute of silence, {1000 * reportSeconds:F3} for a report, "
+            + $"{1000 * offersSeconds / delivering.Fragments:F3} for an offer. Their KB for a host: "
             + $"{1024 * (reporting.Mebibytes - emptyMebibytes) / count} when connected, "
             + $"{1024 * (delivering.Mebibytes - emptyMebibytes) / count} when delivering.");
     }
@@ -100,7 +112,6 @@ internal static class CrowdScenario
         var url = new Uri($"http://{fleet.AdminAddress}{CheckReport.FleetRoute}");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var started = await http.PostAsync(url, null);
-        if (started.StatusCode == System.Net.HttpStatusCode.NotFound) return null; // a writer of 0.6.0
         CheckReport report;
         do
         {
@@ -150,6 +161,9 @@ internal static class CrowdScenario
         Console.WriteLine($"The requests of the Cluster screen: {string.Join(", ", seconds)} s.");
     }
 
-    /// <summary>What the writer has used in one phase, and what the hosts have sent.</summary>
-    private sealed record Phase(double CpuSeconds, long Mebibytes, long Reports, long Fragments);
+    /// <summary>What the writers have used in one phase, and what the hosts have sent.</summary>
+    private sealed record Phase(double Seconds, double CpuSeconds, long Mebibytes, long Reports, long Fragments)
+    {
+        public double Cores => CpuSeconds / Seconds;
+    }
 }

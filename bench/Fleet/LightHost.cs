@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Net.Client;
 using Weir.Bench.Throughput;
 using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Node.Fleet.Cluster.Hosts;
@@ -24,12 +25,15 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     private readonly string _name = $"light-{number}";
     private readonly LogLines _lines = new(FedFile.LineBytes, number);
     private readonly DateTimeOffset _startedAt = TimeProvider.System.GetUtcNow();
-    private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _sending = new(1);
     private Func<NodeMessage, Task> _answerAsync = _ => Task.CompletedTask;
-    private WriterChannel? _channel;
+    private readonly Dictionary<string, WriterChannel> _channels = [];
+    private string _owner = token.Addresses[number % token.Addresses.Count];
+    private string _id = "";
+    private SslStreamCertificateContext? _certificate;
     private LaneCall? _call;
     private FleetDirectory _directory = new();
+    private CancellationTokenSource _stop = new(); // ends the link
     private Task _linked = Task.CompletedTask;
 
     public LightCounts Counts { get; } = new();
@@ -42,35 +46,21 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
     /// <summary>A node alone would make a push of each.</summary>
     public long Fragments { get; private set; }
 
+    /// <summary>Whether its link moves to the writer that gets its offers. A real host waits a minute first.</summary>
+    public bool MovesLink { get; init; } = true;
+
+    /// <summary>Whether it sends no reports, like a host on which nothing changes.</summary>
+    public bool IsSilent { get; set; }
+
     /// <summary>Returns when the writer has named the endpoint.</summary>
     public async ValueTask JoinAsync()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var issued = X509CertificateLoader.LoadCertificate((await EnrolAsync(key)).Span);
-        var own = SslStreamCertificateContext.Create(issued.CopyWithPrivateKey(key), null, offline: true);
-        _channel = new WriterChannel(token.Addresses[0], Trust.Of(token), own);
+        _certificate = SslStreamCertificateContext.Create(issued.CopyWithPrivateKey(key), null, offline: true);
+        _id = NodeCertificates.IdOf(issued.PublicKey);
         _call = new LaneCall(OpenCall, new WriterAddresses(TimeProvider.System, Random.Shared), TimeProvider.System);
-        var link = new Links.LinksClient(_channel.Grpc).Attend(cancellationToken: _stop.Token);
-        await link.RequestStream.WriteAsync(new LinkMessage { Hello = new Hello { Protocol = OfferLimits.Protocol } });
-        while (_directory.Endpoints.Count == 0) await ListenAsync(link.ResponseStream);
-        var id = NodeCertificates.IdOf(issued.PublicKey);
-        WriterProbe probe = (address, cancel) => WriterChannel.ProbeAsync(address, Trust.Of(token), own, null, cancel);
-        var tests = new PathTests(
-            async cancel => [await probe.ConfirmAsync(token.Addresses[0], cancel)], TimeProvider.System, _stop.Token);
-        _answerAsync = async asked =>
-        {
-            var report = asked.Request.HasCheckPaths
-                ? ByteString.CopyFrom((await tests.AnswerAsync(asked.Request, _stop.Token)).Json.Span) : Services;
-            if (report is null) return;
-            var answer = new Answer { Id = asked.Request.Id, Json = report };
-            await SendAsync(link.RequestStream, asked.From, new NodeMessage { From = id, Answer = answer });
-        };
-        _linked = Task.WhenAll(ReportAsync(link.RequestStream, id), KeepAsync());
-
-        async Task KeepAsync()
-        {
-            while (true) await ListenAsync(link.ResponseStream);
-        }
+        await LinkAsync(_owner);
     }
 
     /// <summary>Makes and offers a fragment at each turn. One that is late has the time of its turn.</summary>
@@ -87,17 +77,64 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
 
     public async ValueTask DisposeAsync()
     {
+        await DisconnectAsync();
+        _sending.Dispose();
+    }
+
+    private async Task DisconnectAsync()
+    {
         await _stop.CancelAsync();
         await _linked.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _call?.Close();
-        _channel?.Dispose();
+        foreach (var channel in _channels.Values) channel.Dispose();
+        _channels.Clear();
         _stop.Dispose();
-        _sending.Dispose();
+    }
+
+    private GrpcChannel Connect(string address)
+    {
+        if (!_channels.ContainsKey(address)) _channels[address] = new(address, Trust.Of(token), _certificate);
+        return _channels[address].Grpc;
+    }
+
+    private async Task LinkAsync(string address)
+    {
+        var link = new Links.LinksClient(Connect(address)).Attend(cancellationToken: _stop.Token);
+        await link.RequestStream.WriteAsync(new LinkMessage { Hello = new Hello { Protocol = OfferLimits.Protocol } });
+        while (_directory.Endpoints.Count == 0) await ListenAsync(link.ResponseStream);
+        WriterProbe probe = (to, cancel) => WriterChannel.ProbeAsync(to, Trust.Of(token), _certificate!, null, cancel);
+        var tests = new PathTests(
+            async cancel => [await probe.ConfirmAsync(address, cancel)], TimeProvider.System, _stop.Token);
+        _answerAsync = async asked =>
+        {
+            var report = asked.Request.HasCheckPaths
+                ? ByteString.CopyFrom((await tests.AnswerAsync(asked.Request, _stop.Token)).Json.Span) : Services;
+            if (report is null) return;
+            var answer = new Answer { Id = asked.Request.Id, Json = report };
+            await SendAsync(link.RequestStream, asked.From, new NodeMessage { From = _id, Answer = answer });
+        };
+        _linked = Task.WhenAll(ReportAsync(link.RequestStream, _id), KeepAsync());
+
+        async Task KeepAsync()
+        {
+            while (true) await ListenAsync(link.ResponseStream);
+        }
+    }
+
+    private async Task FollowAsync(string owner)
+    {
+        _call!.Close();
+        if (owner.Length == 0 || owner == _owner) return;
+        _owner = owner;
+        if (!MovesLink) return;
+        await DisconnectAsync();
+        _stop = new CancellationTokenSource();
+        await LinkAsync(owner);
     }
 
     private async Task<ByteString> EnrolAsync(ECDsa key)
     {
-        using var channel = new WriterChannel(token.Addresses[0], Trust.Of(token), own: null);
+        using var channel = new WriterChannel(_owner, Trust.Of(token), own: null);
         var answer = await new Enrolments.EnrolmentsClient(channel.Grpc).EnrolAsync(new EnrolmentRequest
         {
             Protocol = OfferLimits.Protocol, Token = token, Name = _name,
@@ -142,7 +179,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
                 message.AlertCounts = Counts.CreateReport(_directory.Endpoints[0].Destination);
                 await SendAsync(link, Counts.Evaluator, message);
             }
-            while (Stopwatch.GetElapsedTime(reported).TotalMilliseconds < _directory.ReportGapMs);
+            while (IsSilent || Stopwatch.GetElapsedTime(reported).TotalMilliseconds < _directory.ReportGapMs);
         }
     }
 
@@ -152,7 +189,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
         var rate = 1 + Random.Shared.NextDouble();
         return new NodeState
         {
-            Sequence = sequence, Name = _name, Version = "0.2.0", Roles = { NodeSelf.Agent }, Components = 2,
+            Sequence = sequence, Name = _name, Version = "0.13.0", Roles = { NodeSelf.Agent }, Components = 2,
             UptimeMs = (long)(now - _startedAt).TotalMilliseconds, ClockMs = now.ToUnixTimeMilliseconds(),
             Address = "127.0.0.1:12345", Spool = new SpoolState { BytesMax = 1 << 30, IsHealthy = true },
             Alerting = new AlertingState { Evaluator = Counts.Evaluator }, ListsServices = true,
@@ -179,11 +216,17 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
             Protocol = OfferLimits.Protocol, Destination = endpoint.Destination, Endpoint = endpoint.Name,
             Fragments = { fragment.Proposed }, KeepsCall = _call!.IsBusy,
         };
-        var call = _call.Open(token.Addresses[0], _stop.Token);
+        var call = _call.Open(_owner, _stop.Token);
         await call.SendAsync(new HostMessage { Proposal = proposal });
         var said = await call.ReceiveAsync();
         while (said.Outcome is null)
         {
+            if (said.HasMovedTo)
+            {
+                await FollowAsync(said.MovedTo);
+                return false;
+            }
+
             if (said.Demands) await call.SendAsync(new HostMessage { Chunk = fragment.Body });
             else if (said.Heartbeat) await call.SendAsync(new HostMessage { IsAlive = true });
             else if (!said.Waits) throw new InvalidDataException($"the writer answers {_name} with {said}");
@@ -196,7 +239,7 @@ internal sealed class LightHost(int number, TokenContent token) : IAsyncDisposab
 
     private GrpcCall<HostMessage, WriterMessage> OpenCall(string address)
     {
-        var call = new Offers.OffersClient(_channel!.Grpc).Offer();
+        var call = new Offers.OffersClient(Connect(address)).Offer();
         return new(call.RequestStream, call.ResponseStream, call);
     }
 }

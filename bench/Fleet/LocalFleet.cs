@@ -61,12 +61,18 @@ internal sealed class LocalFleet(Setup setup, string name) : IAsyncDisposable
     }
 
     /// <returns>The sum of its series on the first writer; 0 while that does not answer.</returns>
-    public async Task<double> ReadMetricAsync(string metric)
+    public Task<double> ReadMetricAsync(string metric) => ReadMetricAsync(metric, AdminAddress);
+
+    /// <returns>The sum of its series on all writers.</returns>
+    public async Task<double> SumMetricAsync(string metric) =>
+        (await Task.WhenAll(_adminAddresses.Select(address => ReadMetricAsync(metric, address)))).Sum();
+
+    private static async Task<double> ReadMetricAsync(string metric, string address)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         try
         {
-            var page = await http.GetStringAsync(new Uri($"http://{AdminAddress}/metrics"));
+            var page = await http.GetStringAsync(new Uri($"http://{address}/metrics"));
             return page.Split('\n').Where(line => line.Split(' ', '{')[0] == metric)
                 .Sum(line => double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture));
         }
