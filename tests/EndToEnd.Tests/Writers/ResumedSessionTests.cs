@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 
 namespace Weir.EndToEnd.Tests.Writers;
 
-/// <summary>A writer allows TLS sessions to be resumed, which no node does. A client that tries gains nothing.</summary>
+/// <summary>A writer allows TLS sessions to be resumed, which no node does. Trying it gains nothing.</summary>
 [Needs(Need.Namespaces)]
 public sealed class ResumedSessionTests(ITestOutputHelper output)
 {

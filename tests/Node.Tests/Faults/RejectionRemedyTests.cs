@@ -83,7 +83,7 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
         _loki.GetsOtlp = isOtlp;
         await ProvokeAsync(code);
 
-        var remedy = Output.ToString().Split('\n').First(line => line.Contains('→'));
+        var remedy = Output.ToString().Split('\n').First(line => line.TrimStart().StartsWith('→'));
         foreach (Match step in RemedyStep().Matches(remedy)) await FollowAsync(step.Value);
 
         Step = TimeSpan.FromSeconds(code == "rejected.too_new" ? 30 : 1);
@@ -161,7 +161,13 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
         }
 
         await ExpectLedgerAsync(total => Count(total, "delivered") + Count(total, "deadLetters") == LineCount);
-        if (code == "rejected.dead_letters") Time.Skip(TimeSpan.FromMinutes(6));
+        if (code == "rejected.dead_letters")
+        {
+            _inEndpoint = ""; // the cause has been removed since
+            await ReloadAsync(Configuration);
+            Time.Skip(TimeSpan.FromMinutes(6));
+        }
+
         await UntilAsync(code, async () => await AskAsync("status") >= 0 && Output.ToString().Contains($"[{code}]"));
     }
 
@@ -203,7 +209,7 @@ public sealed partial class RejectionRemedyTests(RealLoki real) : FaultTrial, IC
 
     [GeneratedRegex(@"cardinality_guard \{.*?\}|remove time_sharding = false|weir reload"
         + "|weir deadletters resend[^`]*|freed the idle streams|fix the cause|it is lifted|reject_old_samples_max_age"
-        + "|time_sharding_enabled: true|wait until that time")]
+        + "|time_sharding_enabled: true|when their time has come")]
     private static partial Regex RemedyStep();
 
     /// <summary>The ledger counts only the data of a source.</summary>

@@ -62,7 +62,7 @@ public sealed partial class RemedySettingsTests
         ["destination.tenant destination.too_many destination.ignored rejected.too_many", Writes],
         ["lane.tenant_held lane.tenant_unusable lane.unrouted loss.backlog revision.undeliverable", Writes],
         ["destination. endpoint. lane. rejected. loss.dropped", $"{Writes} {Otlp}"],
-        ["file.archive file.positions spool.stranded", "loki.source.file"],
+        ["file.archive file.positions file.pod spool.stranded", "loki.source.file"],
         ["file.", Files],
         ["listener.too_many listener.format", "loki.source.syslog"],
         ["listener.", Listeners],
@@ -109,7 +109,8 @@ public sealed partial class RemedySettingsTests
         "destination.left_out", "lane.tenant_held", "lane.tenant_unusable", "loss.backlog_dropped", "revision.",
     ];
 
-    /// <summary>Names in other programs, and words before "block" that are no names.</summary>
+    /// <summary>Names in other programs, in relabelling rules and in metadata, and words before "block" that are no
+    /// names.</summary>
     private static readonly string[] Foreign =
     [
         "--web.enable-remote-write-receiver", "--web.enable-otlp-receiver", "--enable-feature",
@@ -117,6 +118,7 @@ public sealed partial class RemedySettingsTests
         "max_global_streams_per_user", "out_of_order_time_window", "past_grace_period", "prometheus.yml", "add_vhost",
         "set_permissions", "quorum_status", "node_exporter", "delete_key", "--group-add", "--add", "--consumer",
         "tempo_discarded_spans_total", "--directory", "--file", "delete_queue", "the", "authentication",
+        "source_labels", "target_label", "parse_error",
     ];
 
     private static readonly ILookup<string, string> Settings = KnownArgument.FindAll()

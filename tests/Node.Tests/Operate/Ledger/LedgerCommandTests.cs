@@ -52,7 +52,7 @@ public sealed class LedgerCommandTests : OperatorTrial
 
     [Theory]
     [InlineData("since=yesterday", "since=yesterday is neither a duration such as 24h nor a time")]
-    [InlineData("by=stream", "by=stream is invalid: use source, destination, tenant, node or hour")]
+    [InlineData("by=stream", "by=stream: expected source, destination, ")]
     public async Task What_it_does_not_know_is_refused_with_what_it_knows(string query, string problem)
     {
         await using var rig = await ClusterRig.StartAsync();

@@ -63,7 +63,7 @@ public sealed class FleetSearchTests : SearchTrial
         Push(store, """{"job":"j"}""", [.. lines.Select((line, number) => (number - lines.Count, line))]);
         await using var node = await JoinAsync("a", new StoreSearch(store, Labels));
 
-        var printed = await LogsAsync(node, 0, "hit", "-C", "2", "--since", "2d", "-n", "2000");
+        var printed = await LogsAsync(node, 0, "hit", "-C", "2", "-n", "2000");
 
         var hits = lines.Index().Where(line => line.Item.Contains("hit")).Select(line => line.Index).ToHashSet();
         var expected = lines.Where((_, number) => Enumerable.Range(number - 2, 5).Any(hits.Contains));
