@@ -17,7 +17,7 @@ internal sealed class TargetEquality : IEqualityComparer<IReadOnlyDictionary<str
     public int GetHashCode(IReadOnlyDictionary<string, string> target)
     {
         var hash = 0;
-        foreach (var (name, value) in target) hash += HashCode.Combine(name.Length, value);
+        foreach (var (name, value) in target) hash += StringComparer.Ordinal.GetHashCode(value) ^ name.Length;
         return hash;
     }
 }

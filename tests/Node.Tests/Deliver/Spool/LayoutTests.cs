@@ -98,7 +98,7 @@ public sealed class LayoutTests
     {
         await using var rig = new SpoolRig();
         await ZipFile.ExtractToDirectoryAsync(LayoutTwo, rig.Directory);
-        var at = DateTimeOffset.UtcNow.AddHours(-hoursAgo).ToUnixTimeMilliseconds();
+        var at = TimeProvider.System.GetUtcNow().AddHours(-hoursAgo).ToUnixTimeMilliseconds();
         rig.Execute($"UPDATE dead_letters SET reason = '{reason}', status = {status}, detail = '{detail}', at = {at}");
 
         ISpool spool = rig.Open();

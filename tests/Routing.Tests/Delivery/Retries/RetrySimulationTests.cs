@@ -140,7 +140,7 @@ public sealed class RetrySimulationTests
 
         // Without read access, a push in doubt is repeated in its own stream, where queries show one copy.
         var held = canRead ? rig.Loki.Held : [.. rig.Loki.Held.Distinct()];
-        Assert.Empty(held.CountBy(entry => entry.Line).Where(line => line.Value > 1));
+        Assert.DoesNotContain(held.CountBy(entry => entry.Line), line => line.Value > 1);
 
         var unconfirmed = rig.Letters.FindAll(LetterRules.MayBeStored);
         var kept = unconfirmed.SelectMany(ReadLines).ToHashSet();

@@ -9,7 +9,7 @@ namespace Weir.Node.Tests.OperatingSystem.Http.Server;
 
 public sealed class ApiOperationTests : IAdminRoutes
 {
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/echo", EchoAsync).Describe(static () => new(
+    void IAdminRoutes.Map(IEndpointRouteBuilder all) => all.MapGet("/api/v1/echo", EchoAsync).Describe(static () => new(
         "echo", "Echo", typeof(string), ApiParameter.Text("name", "") with { IsRequired = true },
         ApiParameter.Flag("all", ""), ApiParameter.Choice("by", "", "node", "hour"),
         ApiParameter.Integer("limit", "", 1, 9), ApiParameter.Integer("offset", "", 0) with { Requires = "limit" },
