@@ -68,7 +68,7 @@ namespace Weir.Node;
 // Answers of the admin endpoint.
 [JsonSerializable(typeof(ActorStatus))]
 [JsonSerializable(typeof(AlertsAnswer))]
-[JsonSerializable(typeof(ApiError))]
+[JsonSerializable(typeof(ApiFault))]
 [JsonSerializable(typeof(List<NotificationTest>))]
 [JsonSerializable(typeof(RulesAnswer))]
 [JsonSerializable(typeof(AuditAnswer))]

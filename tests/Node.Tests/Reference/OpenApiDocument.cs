@@ -63,8 +63,8 @@ internal sealed partial class OpenApiDocument
             + "operator token.";
         document["paths"] = paths;
         var error = DescribeResponse("An error", "text/plain", new() { ["type"] = "string" });
-        error["content"]![ApiError.MediaType] =
-            new JsonObject { ["schema"] = _schemas.Describe(typeof(ApiError), JsonText.Answers) };
+        error["content"]![ApiFault.MediaType] =
+            new JsonObject { ["schema"] = _schemas.Describe(typeof(ApiFault), JsonText.Answers) };
         document["components"] = new JsonObject
         {
             ["securitySchemes"] = JsonNode.Parse("""{ "token": { "type": "http", "scheme": "bearer" } }"""),

@@ -68,7 +68,7 @@ internal sealed class OperatorProxy(WriterCalls calls, WriterAddresses addresses
                 Content = body.Length > 0 ? new ByteArrayContent(body.ToArray()) : null,
             };
             request.Headers.TryAddWithoutValidation("Authorization", asked.Headers.Authorization.ToString());
-            if (ApiError.IsAcceptedBy(asked)) request.Headers.TryAddWithoutValidation("Accept", ApiError.MediaType);
+            if (ApiFault.IsAcceptedBy(asked)) request.Headers.TryAddWithoutValidation("Accept", ApiFault.MediaType);
             request.Content?.Headers.TryAddWithoutValidation("Content-Type", asked.ContentType);
             try
             {

@@ -160,10 +160,10 @@ public sealed class AdminServer : IAsyncDisposable
         var status = context.Response.StatusCode;
         var isUnrouted = status is StatusCodes.Status404NotFound or StatusCodes.Status405MethodNotAllowed
             && context.Response.ContentType is null;
-        if (!isUnrouted || !ApiError.IsAcceptedBy(context.Request)) return;
-        var error = ApiError.Create(
+        if (!isUnrouted || !ApiFault.IsAcceptedBy(context.Request)) return;
+        var error = ApiFault.Create(
             status, $"this node does not serve {context.Request.Method} for this path: see /api/v1/openapi.json");
-        if (status == StatusCodes.Status404NotFound) error = error with { Code = ApiError.UnknownRoute };
+        if (status == StatusCodes.Status404NotFound) error = error with { Code = ApiFault.UnknownRoute };
         await error.WriteAsync(context);
     }
 
@@ -200,12 +200,12 @@ public sealed class AdminServer : IAsyncDisposable
     public static Task JsonAsync(HttpContext context, JsonObject answer) =>
         JsonAsync(context, answer, JsonText.Foreign);
 
-    /// <summary>Writes a response with one line of text, or an <see cref="ApiError"/> if the client asks for errors in
+    /// <summary>Writes a response with one line of text, or an <see cref="ApiFault"/> if the client asks for errors in
     /// that form.</summary>
     public static Task TextAsync(HttpContext context, int status, string text)
     {
-        if (status >= StatusCodes.Status400BadRequest && ApiError.IsAcceptedBy(context.Request))
-            return ApiError.Create(status, text).WriteAsync(context);
+        if (status >= StatusCodes.Status400BadRequest && ApiFault.IsAcceptedBy(context.Request))
+            return ApiFault.Create(status, text).WriteAsync(context);
         context.Response.StatusCode = status;
         context.Response.ContentType = "text/plain; charset=utf-8";
         return context.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(text + "\n")).AsTask();

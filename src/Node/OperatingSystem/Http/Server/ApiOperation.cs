@@ -24,7 +24,7 @@ internal sealed record ApiOperation(string Id, string Summary, Type Response, pa
 
     /// <summary>Checks the request's query, and replaces its values with their normal spelling.</summary>
     /// <returns>Null if the query is valid.</returns>
-    public ApiError? Check(HttpRequest request)
+    public ApiFault? Check(HttpRequest request)
     {
         var query = request.Query;
         var values = new Dictionary<string, StringValues>(StringComparer.OrdinalIgnoreCase);
@@ -32,13 +32,13 @@ internal sealed record ApiOperation(string Id, string Summary, Type Response, pa
         {
             var parameter =
                 Array.Find(Parameters, known => known.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
-            if (parameter is null) return Reject(ApiError.UnknownParameter, name, $"unknown parameter {name}");
-            if (FindMistake(parameter, query) is { } mistake) return Reject(ApiError.InvalidParameter, name, mistake);
+            if (parameter is null) return Reject(ApiFault.UnknownParameter, name, $"unknown parameter {name}");
+            if (FindMistake(parameter, query) is { } mistake) return Reject(ApiFault.InvalidParameter, name, mistake);
             values[name] = given.Select(value => parameter.Normalize(value ?? "")).ToArray();
         }
 
         if (Array.Find(Parameters, known => known.IsRequired && !Has(query, known.Name)) is { } missing)
-            return Reject(ApiError.MissingParameter, missing.Name, $"{missing.Name} is missing");
+            return Reject(ApiFault.MissingParameter, missing.Name, $"{missing.Name} is missing");
         request.Query = new QueryCollection(values);
         return null;
     }
@@ -56,12 +56,12 @@ internal sealed record ApiOperation(string Id, string Summary, Type Response, pa
         return lacksOther ? $"{name} requires {parameter.Requires}" : null;
     }
 
-    private ApiError Reject(string code, string parameter, string mistake)
+    private ApiFault Reject(string code, string parameter, string mistake)
     {
         List<string> names = [.. Parameters.Select(known => known.Name)];
-        if (code != ApiError.InvalidParameter)
+        if (code != ApiFault.InvalidParameter)
             mistake += names.Count == 0 ? ": this route has none" : $": the parameters are {string.Join(", ", names)}";
-        return ApiError.Create(StatusCodes.Status400BadRequest, mistake) with
+        return ApiFault.Create(StatusCodes.Status400BadRequest, mistake) with
         {
             Code = code, Parameter = parameter, ValidParameters = names,
         };

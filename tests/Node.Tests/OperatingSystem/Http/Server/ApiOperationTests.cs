@@ -68,12 +68,12 @@ public sealed class ApiOperationTests : IAdminRoutes
     private static Task EchoAsync(HttpContext context) => AdminServer.TextAsync(
         context, StatusCodes.Status200OK, string.Join(' ', context.Request.Query.Select(it => $"{it.Key}={it.Value}")));
 
-    private static async Task<ApiError> ReadErrorAsync(AdminRig rig, HttpMethod method, string path)
+    private static async Task<ApiFault> ReadErrorAsync(AdminRig rig, HttpMethod method, string path)
     {
         using var request = new HttpRequestMessage(method, path);
-        request.Headers.Add("Accept", $"application/json, {ApiError.MediaType}");
+        request.Headers.Add("Accept", $"application/json, {ApiFault.MediaType}");
         using var response = await rig.Client.SendAsync(request);
-        Assert.Equal(ApiError.MediaType, response.Content.Headers.ContentType?.MediaType);
-        return JsonText.Read<ApiError>(await response.Content.ReadAsByteArrayAsync());
+        Assert.Equal(ApiFault.MediaType, response.Content.Headers.ContentType?.MediaType);
+        return JsonText.Read<ApiFault>(await response.Content.ReadAsByteArrayAsync());
     }
 }

@@ -9,7 +9,7 @@ namespace Weir.Node.OperatingSystem.Http.Server;
 /// <param name="Title">The reason phrase of the status.</param>
 /// <param name="Code">The kind of error, for programs. It never changes after a release.</param>
 /// <param name="Detail">The explanation for people. Its wording can change.</param>
-internal sealed record ApiError(int Status, string Title, string Code, string Detail)
+internal sealed record ApiFault(int Status, string Title, string Code, string Detail)
 {
     public const string MediaType = "application/problem+json";
     public const string UnknownParameter = "unknown_parameter";
@@ -25,7 +25,7 @@ internal sealed record ApiError(int Status, string Title, string Code, string De
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? ValidParameters { get; init; }
 
-    public static ApiError Create(int status, string detail) =>
+    public static ApiFault Create(int status, string detail) =>
         new(status, ReasonPhrases.GetReasonPhrase(status), GetCode(status), detail);
 
     public static bool IsAcceptedBy(HttpRequest request) =>
