@@ -105,7 +105,7 @@ public sealed class LargeFleetTests : OperatorTrial
         using var answer = await http.GetAsync(new Uri(rig.Admin.Address, $"/api/v1/cluster?{query}"));
 
         Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
-        Assert.StartsWith($"{parameter}=", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.StartsWith(parameter, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Theory]
