@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154
 
 # The binary names the last commit that changed its inputs, so a commit to docs or tests rebuilds nothing.
-inputs=(src deploy/package/publish.sh Directory.*.props global.json)
+inputs=(src docs/reference/openapi.json deploy/package/publish.sh Directory.*.props global.json)
 export WEIR_COMMIT=${WEIR_COMMIT:-$(git log -1 --format=%H -- "${inputs[@]}" 2> /dev/null)}
 
 export UseSharedCompilation=true # the compiler's server is warm after the first of several builds

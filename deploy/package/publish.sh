@@ -96,7 +96,8 @@ print_progress >&2 &
 progress=$!
 trap 'rm -rf "$work"; kill "$progress" 2> /dev/null || true' EXIT
 tar -C "$source" --exclude=bin --exclude=obj --exclude=.git --exclude=artifacts -cf - \
-  Directory.Build.props Directory.Packages.props BannedSymbols.txt global.json src | tar -C "$work" -xf -
+  Directory.Build.props Directory.Packages.props BannedSymbols.txt global.json src docs/reference/openapi.json \
+  | tar -C "$work" -xf -
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 dotnet publish "$work/src/Node" -c Release -r "$runtime" -v minimal -tl:off "${options[@]}" \
   -p:DebugType=none -p:RunAnalyzers=false -p:ContinuousIntegrationBuild=true -p:RestoreLockedMode=false \
