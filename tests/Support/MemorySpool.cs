@@ -99,7 +99,9 @@ public sealed class MemorySpool : ISpool
         var added = transaction.Fragments.Sum(fragment => (long)fragment.Body.Length);
         var usage = Usage;
         // Dead letters have a share of their own, so that they cannot fill it.
-        if (added > 0 && usage.Bytes - usage.DeadLetterBytes + added > BytesMax)
+        var isFull = added > 0 && usage.Bytes - usage.DeadLetterBytes + added > BytesMax;
+        // As on disk, an empty spool accepts a resend of any size.
+        if (isFull && (usage.Fragments > 0 || transaction.Revised.Count == 0))
             throw new SpoolFullException(SpoolLimit.Budget, usage, long.MaxValue);
         Apply(transaction);
         await Committed();

@@ -8,6 +8,8 @@ internal sealed class JoinSystem(JoinWriter writer, JoinNetwork network)
 {
     private const double TickSeconds = 2;
 
+    private static readonly TimeSpan UnreachableAfter = TimeSpan.FromSeconds(8);
+
     /// <summary>Failure detection and <c>stable-after</c>.</summary>
     private static readonly TimeSpan DownAfter = TimeSpan.FromSeconds(15);
 
@@ -22,6 +24,9 @@ internal sealed class JoinSystem(JoinWriter writer, JoinNetwork network)
     public SystemStatus Status { get; private set; }
 
     public IReadOnlyList<JoinSystem> Members => _members;
+
+    public IEnumerable<JoinSystem> Unreachable =>
+        _members.Where(member => member != this && network.Now - _heardAt[member] >= UnreachableAfter);
 
     public void Join(IReadOnlyList<JoinWriter> seeds) => _seeds = seeds;
 

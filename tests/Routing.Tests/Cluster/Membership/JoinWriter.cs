@@ -38,6 +38,7 @@ internal sealed class JoinWriter
     {
         Id = Id, Address = Id, Incarnation = _incarnation, ActorAddress = System.Status == SystemStatus.Ended ? "" : Id,
         Members = { System.Members.Select(member => member.Writer.Id) },
+        Unreachable = { System.Unreachable.Select(member => member.Writer.Id) },
     };
 
     public void Start()

@@ -68,10 +68,13 @@ internal sealed class AnswerTrial
 
     public IEnumerable<string> GetStored(string destination) => destination switch
     {
-        Lines => _loki.Held.Select(entry => entry.Line),
+        Lines => _loki.Held.Select(JoinPieces),
         Samples => _mimir.Stored.Select(sample => sample.Split(' ')[1]),
         _ => _collector.Spans,
     };
+
+    private string JoinPieces(ReceivedEntry first) => first.Line + _loki.Held.FirstOrDefault(next =>
+        first.Line.Length == 500 && next.Line[0] == '.' && next.Timestamp == first.Timestamp + 1)?.Line;
 
     public IEnumerable<(string Name, string Reason)> GetLetters(string destination) =>
         from stored in _spool.DeadLetters
