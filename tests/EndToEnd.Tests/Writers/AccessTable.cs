@@ -51,7 +51,7 @@ internal static class AccessTable
         .. Rows(Control, "POST", "/api/v1/", "deadletters/resend deadletters/discard tenants/{name}/limit"),
         .. Rows(Control, "POST", "/api/v1/", "hosts/{id}/revoke hosts/{id}/forget hosts/forget tokens/{name}/revoke"),
         .. Rows(Control, "", "/api/v1/", "hosts/{**rest} tokens/{**rest} history tenants/{name}/limit"),
-        .. Rows(Roles.NodeToken | Roles.Stranger, "GET HEAD", "/", "metrics"),
+        .. Rows(View | Roles.Stranger, "GET HEAD", "/", "metrics"),
         .. Rows(Roles.NodeToken, "GET HEAD", "/", "targets"),
         .. Rows(Roles.NodeToken, "GET", "/", "config service-discovery"),
         .. Rows(Roles.NodeToken | Roles.Stranger, "GET POST", "/", "-/reload"),

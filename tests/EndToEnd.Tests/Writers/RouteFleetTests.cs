@@ -106,7 +106,10 @@ public sealed class RouteFleetTests(ITestOutputHelper output) : IAsyncLifetime
         await fleet.JoinAsync(writers: 2, hosts: 2);
         await TrialFleet.UnitedAsync(fleet.Writers);
         await TrialFleet.CutAsync([late], fleet.Writers);
-        await late.LaunchAsync("cluster", "join", fleet.HostToken);
+        var tokenFile = Path.Combine(fleet.Folder, "token");
+        await File.WriteAllTextAsync(tokenFile, fleet.HostToken);
+        late.Flags.Add($"--cluster.token-file={tokenFile}");
+        await late.LaunchAsync();
         fleet.Hosts.Add(late);
         await SendAsync(fleet, [.. fleet.Hosts]);
         await Eventually.SeeAsync("a backlog", () => ReadWaitingAsync(late), waiting => waiting == (30, 30));

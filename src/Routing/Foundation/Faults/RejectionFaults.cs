@@ -173,7 +173,7 @@ internal static class RejectionFaults
     {
         Meaning = "Dead letters have a cause that can pass, and Weir retries them without an operator.",
         Cause = "{count:entry is|entries are} kept in dead letters, because {cause}; {next}",
-        Remedy = "none is needed if the cause passes; `weir deadletters` lists them with the endpoint's responses",
+        Remedy = "wait for the retry; `weir deadletters` lists them with the endpoint's responses",
         Summary = "{count:rejected entry waits|rejected entries wait} for a retry",
         Runbook = Section,
     };
