@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
 using Weir.EndToEnd.Tests.Support;
+using Weir.Node.Fleet.Cluster.Enrolment;
+using Weir.Node.OperatingSystem;
 using Weir.Support;
 using Xunit.Abstractions;
 
@@ -42,7 +44,7 @@ public sealed class OpenApiTests(ITestOutputHelper output)
         await ReadAsync(node, api);
         await ActAsync(fleet, node, api);
         await RejectUnknownAsync(api);
-        await api.CallAsync("drainNode", node.Name);
+        await api.CallAsync("drainNode", NameOf(node));
     }
 
     private static async Task CallFleetAsync(TrialFleet fleet)
@@ -84,6 +86,8 @@ public sealed class OpenApiTests(ITestOutputHelper output)
         Assert.Empty(api.Operations.Keys.Except(api.Served));
     }
 
+    private static string NameOf(FleetNode node) => Membership.Read(node.Storage) is null ? HostName.Short : node.Name;
+
     /// <summary>Adds a node that both reads files and has the endpoints.</summary>
     private static async Task<FleetNode> AddNodeAsync(TrialFleet fleet)
     {
@@ -101,7 +105,7 @@ public sealed class OpenApiTests(ITestOutputHelper output)
         foreach (var tenant in FleetLines.Tenants)
             await File.AppendAllLinesAsync(fleet.Lines.PathOf(node.Name, tenant), ["INFO served 1", "ERROR failed 2"]);
         await Eventually.SeeAsync(
-            "a dead letter", () => api.CallAsync("listDeadLetters", $"?node={node.Name}"),
+            "a dead letter", () => api.CallAsync("listDeadLetters", $"?node={NameOf(node)}"),
             letters => letters!.AsArray().Count > 0);
         await Eventually.SeeAsync(
             "the backlog as a problem", () => api.CallAsync("getOverview"),
@@ -119,7 +123,7 @@ public sealed class OpenApiTests(ITestOutputHelper output)
         await api.CallAsync("getConfiguration", "?built_in=true");
         await api.CallAsync("getLedger", "?by=service&tenant=t2");
         await api.CallAsync("audit", "?timeout=3s");
-        await api.CallAsync("getNode", node.Name);
+        await api.CallAsync("getNode", NameOf(node));
         await api.CallAsync("getNode", "nobody", status: 404);
         await api.CallAsync("getComponent", "loki.source.file.logs");
         await api.CallAsync("observeSeries", "?seconds=1");
@@ -136,8 +140,8 @@ public sealed class OpenApiTests(ITestOutputHelper output)
 
     private static async Task ActAsync(TrialFleet fleet, FleetNode node, DescribedApi api)
     {
-        var letter = (await api.CallAsync("listDeadLetters", $"?node={node.Name}"))![0]!;
-        var chosen = new { ids = new[] { (long)letter["id"]! }, node = node.Name };
+        var letter = (await api.CallAsync("listDeadLetters", $"?node={NameOf(node)}"))![0]!;
+        var chosen = new { ids = new[] { (long)letter["id"]! }, node = NameOf(node) };
         await api.CallAsync("getDeadLetter", $"{letter["id"]}");
         await api.CallAsync("resendDeadLetters", body: chosen);
         await api.CallAsync("discardDeadLetters", body: chosen);
@@ -161,7 +165,8 @@ public sealed class OpenApiTests(ITestOutputHelper output)
         var files = new Dictionary<string, string> { ["node.alloy"] = node.Configuration };
         await api.CallAsync("planNode", body: new { files, sample_seconds = 1 });
         var path = fleet.Lines.PathOf(node.Name, "t0");
-        await api.CallAsync("restartFile", node.Name, new { component = "loki.source.file.logs", path, from = "end" });
+        var file = new { component = "loki.source.file.logs", path, from = "end" };
+        await api.CallAsync("restartFile", NameOf(node), file);
     }
 
     private static async Task ManageAsync(TrialFleet fleet, FleetNode host, DescribedApi api)
