@@ -25,7 +25,7 @@ public sealed class MistypedTenantTests(ITestOutputHelper output)
 
         (await node.AskAsync([.. remedy, "t0"])).Expect(1, "add --yes");
         (await node.AskAsync([.. remedy, "t9", "--yes"])).Expect(1, "would be held too");
-        (await node.AskAsync([.. remedy, "", "--yes"])).Expect(1, "printable ASCII");
+        (await node.AskAsync([.. remedy, "t\u00fc", "--yes"])).Expect(1, "printable ASCII");
         (await node.AskAsync([.. remedy, "t0", "--all-tenants"])).Expect(2, "cannot be combined");
         (await node.AskAsync([.. remedy, "t0", "--yes"])).Expect(0, "moved 10 entries");
         await node.Process.KillAsync();

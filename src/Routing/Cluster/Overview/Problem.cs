@@ -37,7 +37,7 @@ public sealed record Problem(
     public IReadOnlyList<string>? Commands { get; init; }
 
     /// <summary>The remedy as a list.</summary>
-    public IReadOnlyList<string> RemedySteps { get; init; } = [];
+    public IReadOnlyList<string> RemedySteps { get; init; } = [Remedy];
 
     /// <summary>The number of further nodes that have the same problem.</summary>
     public int MoreNodes { get; init; }

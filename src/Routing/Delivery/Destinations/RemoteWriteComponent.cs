@@ -45,6 +45,8 @@ public sealed class RemoteWriteComponent(
         return base.DisposeAsync();
     }
 
+    protected override void CheckReload(RemoteWriteOptions options) => CheckRoutes(options.Endpoints);
+
     protected override async ValueTask ApplyAsync(RemoteWriteOptions options, CancellationToken cancel)
     {
         var viewsDiffer = options.Endpoints.Select(endpoint => endpoint.View).Distinct().Count() > 1;

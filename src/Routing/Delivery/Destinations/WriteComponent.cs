@@ -21,6 +21,8 @@ public sealed class WriteComponent(
     // Caps batch_size: a larger push gains nothing, and Loki rejects pushes of 100 MiB.
     private const long BatchBytesMax = 64 * 1024 * 1024;
 
+    protected override void CheckReload(WriteOptions options) => CheckRoutes(options.Endpoints);
+
     protected override async ValueTask ApplyAsync(WriteOptions options, CancellationToken cancel)
     {
         if (options.Endpoints.Any(endpoint => endpoint.Backlog is not null)) RejectOverBroker("backlog");

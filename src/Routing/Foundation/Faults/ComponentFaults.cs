@@ -80,6 +80,7 @@ internal static class ComponentFaults
         Cause = "the json stage extracts nothing by {subject} from lines that have the single key {key}",
         Remedy = "quote the key within the expression: \"{escaped}\"",
         PromtailRemedy = "quote the key within the expression: '{expression}'",
+        WarnsInLog = true,
     };
 
     public static readonly FaultKind Lagging = new("source.lagging", FaultLevel.Error)

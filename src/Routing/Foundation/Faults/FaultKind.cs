@@ -66,6 +66,9 @@ internal sealed class FaultKind(string code, FaultLevel level)
     /// degraded.</summary>
     public HealthEffect? Effect { get; init; }
 
+    /// <summary>For a note: data is probably missing, so the log has a warning although no check fails.</summary>
+    public bool WarnsInLog { get; init; }
+
     /// <summary>Whether the fault is a consequence of another problem. <c>weir status</c> then lists only that
     /// problem.</summary>
     public bool IsConsequence { get; init; }

@@ -68,6 +68,7 @@ internal static class FileFaults
             + "a last rule with the source_labels __meta_kubernetes_pod_annotation_kubernetes_io_config_hash and "
             + "__meta_kubernetes_pod_container_name, separator \"/\", regex \"(.+/.+)\", target_label \"__path__\" "
             + "and replacement \"{replacement}\"]]",
+        WarnsInLog = true,
     };
 
     public static readonly FaultKind BrokenLink = new("file.broken_link", FaultLevel.Warning)

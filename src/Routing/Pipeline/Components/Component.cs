@@ -105,6 +105,13 @@ public interface IComponent : IAsyncDisposable
     /// <exception cref="ComponentException">The arguments cannot be applied. Nothing was changed.</exception>
     ValueTask ApplyAsync(object options, CancellationToken cancel);
 
+    /// <summary>Called before a reload changes anything, with the arguments that it would apply.</summary>
+    /// <exception cref="ComponentException">The whole reload has to be rejected.</exception>
+    void CheckReload(object options)
+    {
+        // Most components find out only when they apply the arguments.
+    }
+
     /// <summary>Called after a new configuration that still has this component was loaded, and any changed arguments
     /// were applied. The component may retry work that it had given up on.</summary>
     void Reloaded()
@@ -141,6 +148,8 @@ public abstract class Component<TOptions>(IComponentHost host) : IComponent
 
     public ValueTask ApplyAsync(object options, CancellationToken cancel) => ApplyAsync((TOptions)options, cancel);
 
+    public void CheckReload(object options) => CheckReload((TOptions)options);
+
     public virtual void Reloaded()
     {
         // Most components have nothing to retry.
@@ -151,4 +160,9 @@ public abstract class Component<TOptions>(IComponentHost host) : IComponent
     public virtual ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     protected abstract ValueTask ApplyAsync(TOptions options, CancellationToken cancel);
+
+    /// <inheritdoc cref="IComponent.CheckReload"/>
+    protected virtual void CheckReload(TOptions options)
+    {
+    }
 }

@@ -21,8 +21,9 @@ internal static class ComponentEvents
                 HealthEffect.Blocked => "blocked",
                 _ => IsProblem(fault) ? "degraded" : "note",
             };
-            node.Log.Write(IsProblem(fault) ? LogSeverity.Warn : LogSeverity.Info, component, state,
-                new LogField("reason", fault.Message), new LogField("code", fault.Code));
+            var severity = IsProblem(fault) || fault.Kind.WarnsInLog ? LogSeverity.Warn : LogSeverity.Info;
+            node.Log.Write(
+                severity, component, state, new LogField("reason", fault.Message), new LogField("code", fault.Code));
         }
 
         if (before.Any(IsProblem) && !after.Faults.Any(IsProblem))

@@ -265,6 +265,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
 
         if (_byId.TryGetValue(plan.Id, out var known) && !known.MustBeReplaced(options))
         {
+            if (known.FindObjection(options) is { } objection) change.Errors.Add(new(objection, plan.Id));
             change.Next.Add(plan.Id, known);
             change.Kept.Add((known, options));
             return;

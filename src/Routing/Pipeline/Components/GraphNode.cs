@@ -191,6 +191,20 @@ internal sealed class GraphNode(
         }
     }
 
+    /// <returns>Why the running component rejects a reload with these arguments, or null.</returns>
+    public string? FindObjection(object options)
+    {
+        try
+        {
+            if (!OptionEquality.AreEqual(Options, options)) _component?.CheckReload(options);
+            return null;
+        }
+        catch (ComponentException objection)
+        {
+            return objection.Message;
+        }
+    }
+
     public void Reloaded() => _component?.Reloaded();
 
     public void Start()
