@@ -16,7 +16,8 @@ public sealed class LimitTests : SinkTrial
         Sink.AnswersQueries = answersQueries;
         Sink.Rules = new LokiRules(TimeProvider.System)
         {
-            LineBytesMax = 10, IsBlocked = stream => stream.Contains("blocked.log", StringComparison.Ordinal),
+            // No line is split for a limit this small.
+            LineBytesMax = 3, IsBlocked = stream => stream.Contains("blocked.log", StringComparison.Ordinal),
         };
         await File.WriteAllTextAsync(Path.Combine(Folder, "a.log"), "a1\na line that is too long\na2\n");
         await File.WriteAllTextAsync(Path.Combine(Folder, "blocked.log"), "b1\nb2\n");

@@ -84,6 +84,7 @@ public sealed class ServiceLedgerTests : IDisposable
                 source = "time"
                 format = "RFC3339Nano"
               }
+              stage.label_drop { values = ["filename"] }
               forward_to = [loki.write.default.receiver]
             }
             loki.write "default" {

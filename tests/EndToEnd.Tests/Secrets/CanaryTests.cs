@@ -280,8 +280,9 @@ public sealed class CanaryTests(ITestOutputHelper output) : IDisposable
         using var http = new HttpClient { BaseAddress = await weir.AddressAsync() };
         var components = JsonNode.Parse(await http.GetStringAsync("/api/v1/components"))!.AsArray();
         var ids = components.Select(component => $"{component!["id"]}").ToList();
-        // AccessTableTests keeps the table complete. A tail never ends.
+        // AccessTableTests keeps the table complete. A tail never ends, and the description is a fixed text.
         var paths = AccessTable.Routes.Where(route => route.Method is "GET" or "" && !route.Pattern.Contains("/tail"))
+            .Where(route => !route.Pattern.Contains("/openapi.json"))
             .SelectMany(route => (route.Pattern.Contains("components/") ? ids : [HostName.Short])
                 .Select(id => Regex.Replace(route.Pattern, "{.*?}", id)));
         foreach (var path in paths)

@@ -228,6 +228,8 @@ function Frame({ token }) {
 /** Finds out what a cluster token may see before any screen asks for it. */
 function Session({ lock }) {
   const { data, failure } = useAnswer(hasClusterToken() ? '/api/v1/tokens/self' : null, 30);
+  // A stranger gets a reduced overview, which the screens cannot show. This request leads to the login page first.
+  const access = useAnswer(isStranger && !hasClusterToken() ? '/api/v1/cluster?limit=1&node=self' : null, 30);
   const isRejected = failure?.status === 403;
   useEffect(() => { if (isRejected && !isTokenAssigned) lock(failure); }, [failure]);
   if (isRejected && isTokenAssigned) {
@@ -235,7 +237,9 @@ function Session({ lock }) {
       <h1>No access</h1><p>The proxy has no valid token for your account.</p>
       <${Failure} failure=${failure} /></main>`;
   }
-  return hasClusterToken() && !data && !failure ? null : html`<${Frame} token=${data} />`;
+  const isWaiting = hasClusterToken() ? !data && !failure
+    : isStranger && !access.data && (!access.failure || access.failure.status === 401);
+  return isWaiting ? null : html`<${Frame} token=${data} />`;
 }
 
 function App() {
