@@ -43,7 +43,7 @@ public sealed class TruncatedPushTests : IDisposable
         byte[] twoMembers = [.. Compress($"{lines[0]}\n", "gzip"), .. Compress(string.Join('\n', lines[1..]), "gzip")];
         Assert.Equal(HttpStatusCode.NoContent, await PostAsync(url, twoMembers, "gzip"));
 
-        await loki.WaitAsync(arrivals => arrivals.Count() >= lines.Length, Eventually.Patience, "the lines");
+        await loki.WaitAsync(lines.Length, Eventually.Patience);
         Assert.Equal(lines, loki.Arrivals.Select(arrival => arrival.Line));
     }
 

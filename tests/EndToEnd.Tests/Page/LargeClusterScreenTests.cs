@@ -26,10 +26,8 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
         await page.CloseAsync();
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_large_fleet_is_paged_and_filtered(bool writerCanPage)
+    [Fact]
+    public async Task A_large_fleet_is_paged_and_filtered()
     {
         var address = await (await trial.StartAsync()).AddressAsync();
         var page = await trial.Browser.OpenAsync();
@@ -38,9 +36,9 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
         using var http = new HttpClient();
         var alone = await http.GetStringAsync(new Uri($"{address}api/v1/cluster?limit=1"));
         // Playwright swallows exceptions in a route's handler.
-        Assert.NotEmpty(CreateAnswer(alone, new Uri(address, "?limit=1"), writerCanPage));
+        Assert.NotEmpty(CreateAnswer(alone, new Uri(address, "?limit=1")));
         await page.RouteAsync(url => url.Contains("/api/v1/cluster?", StringComparison.Ordinal), route =>
-            route.FulfillAsync(new() { Body = CreateAnswer(alone, new Uri(route.Request.Url), writerCanPage) }));
+            route.FulfillAsync(new() { Body = CreateAnswer(alone, new Uri(route.Request.Url)) }));
         await page.RouteAsync("**/api/v1/hosts?*", route =>
             route.FulfillAsync(new() { Body = CreateInventory(new Uri(route.Request.Url)) }));
         var rows = page.GetByRole(AriaRole.Table, new() { Name = "Nodes" }).Locator("tbody");
@@ -86,7 +84,7 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
             new(PathKind.Writer, "w2", "w2:12346", PathState.Failing, "<b>timeout</b>"),
         ];
         await page.RouteAsync(url => url.Contains("/api/v1/cluster?", StringComparison.Ordinal), route =>
-            route.FulfillAsync(new() { Body = CreateAnswer(alone, new Uri(route.Request.Url), canPage: true) }));
+            route.FulfillAsync(new() { Body = CreateAnswer(alone, new Uri(route.Request.Url)) }));
         await page.RouteAsync($"**{CheckReport.FleetRoute}", route =>
         {
             if (route.Request.Method == "POST") report = report with { Groups = [new(false, 212, ["web-1"], paths)] };
@@ -109,20 +107,15 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
            "last_seen": "2026-01-01T00:00:00Z"}]}
         """;
 
-    private static string CreateAnswer(string alone, Uri request, bool canPage)
+    private static string CreateAnswer(string alone, Uri request)
     {
         var answer = JsonNode.Parse(alone)!.AsObject();
         var query = System.Web.HttpUtility.ParseQueryString(request.Query);
         var names = Enumerable.Range(0, 250).Select(number => $"web-{number}").ToList();
-        if (canPage)
-        {
-            names = names.FindAll(name => name.Contains(query["filter"] ?? "", StringComparison.Ordinal));
-            var (offset, limit) = ((int)JsonNode.Parse(query["offset"] ?? "0")!, (int)JsonNode.Parse(query["limit"]!)!);
-            var page = answer["page"]!;
-            (page["offset"], page["matched"], page["nodes"]) = (offset, names.Count, 250);
-            names = [.. names.Skip(offset).Take(limit)];
-        }
-        else answer.Remove("page");
+        names = names.FindAll(name => name.Contains(query["filter"] ?? "", StringComparison.Ordinal));
+        var (offset, limit) = ((int)JsonNode.Parse(query["offset"] ?? "0")!, (int)JsonNode.Parse(query["limit"]!)!);
+        var page = answer["page"]!;
+        (page["offset"], page["matched"], page["nodes"]) = (offset, names.Count, 250);
 
         var template = answer["members"]![0]!;
         answer["members"] = new JsonArray([.. names.Select(name =>

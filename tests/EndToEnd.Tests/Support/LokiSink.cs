@@ -134,9 +134,10 @@ public sealed class LokiSink : IAsyncDisposable
     public Task WaitAsync(Func<IEnumerable<Arrival>, bool> enough, TimeSpan patience, Func<string> missing) =>
         WaitAsync(() => enough(_arrivals), patience, () => $"{missing()}; {Count} entries have arrived");
 
-    /// <summary>Waits until the census has counted <paramref name="lines"/> different lines.</summary>
+    /// <summary>Waits for this many lines. With a census, they have to be different ones.</summary>
     public Task WaitAsync(long lines, TimeSpan patience) => WaitAsync(
-        () => Census!.Different >= lines, patience, () => $"{lines - Census!.Different} of {lines} lines");
+        () => (Census?.Different ?? Count) >= lines, patience,
+        () => $"{lines - (Census?.Different ?? Count)} of {lines} lines");
 
     public async ValueTask DisposeAsync()
     {
