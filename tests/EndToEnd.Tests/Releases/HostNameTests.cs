@@ -66,7 +66,8 @@ public sealed class HostNameTests : IAsyncLifetime
         Assert.Equal(1, await _prometheus.NumberAsync("count(count without (run) (last_over_time(node_load1[1h])))"));
         var runs = _loki.Arrivals.Where(arrival => arrival.Line.StartsWith("run-", StringComparison.Ordinal));
         Assert.Single(runs.Select(arrival => arrival.Stream).Distinct());
-        Assert.Single(_remotecfgRequests.Select(request => request.Contains(Full)).Distinct());
+        // A stop can end a request before its body.
+        Assert.Single(_remotecfgRequests.Where(body => body.Length > 0).Select(body => body.Contains(Full)).Distinct());
         if (beganWithShortNames) await AssertNamesAsync("web-1", "web-1", runs: 3);
         else await AssertNamesAsync(Full, "node-3", runs: 3);
     }

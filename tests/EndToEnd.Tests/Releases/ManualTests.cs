@@ -208,7 +208,7 @@ public sealed partial class ManualTests
     [GeneratedRegex(@"\w+")]
     private static partial Regex Word();
 
-    [GeneratedRegex(@"(?m)(?:`(GET|POST) |^\| `)(/(?:api|-)/[\w{}/-]+)")]
+    [GeneratedRegex(@"(?m)(?:`(GET|POST) |^\| `)(/(?:api|-)/[\w{}/-]+(?:\.json)?)")]
     private static partial Regex ReferenceRoute();
 
     [GeneratedRegex(@"/(?:api|loki|prometheus|-)(?:/[\w{}-]+)+")]
