@@ -195,6 +195,6 @@ public sealed class MemoryLimitTests : SinkTrial
         await Sink.WaitAsync(
             () => Sink.Census!.Different == lines, Patience, () => $"{lines} lines; the node logged: {weir.Log}");
         Assert.Equal(0, Sink.Census!.Again);
-        Assert.DoesNotContain("OutOfMemory", weir.Log);
+        Assert.False(weir.Log.Contains("OutOfMemory", StringComparison.Ordinal), weir.Log);
     }
 }
