@@ -316,6 +316,10 @@ tests:
         values: '4x20'
       - series: 'weir_component_health{component_id="loki.write.default", state="unhealthy", instance="web-1", job="weir"}'
         values: '1x20'
+      - series: 'weir_fleet_members{instance="logs-1", job="weir"}'
+        values: '2x20'
+      - series: 'weir_component_health{component_id="loki.write.default", state="unhealthy", instance="logs-1", job="weir"}'
+        values: '1x20'
       - series: 'weir_component_health{component_id="loki.write.default", state="unhealthy", instance="alone", job="weir"}'
         values: '1x20'
     alert_rule_test:

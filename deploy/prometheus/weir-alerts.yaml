@@ -64,7 +64,7 @@ groups:
       - alert: WeirEndpointRefusesNode
         expr: |
           weir_lane_state == 4
-          unless on (instance) (weir_fleet_linked == 1 and on () weir_fleet_backlog_bytes{state="failing"} > 0)
+          unless on (instance) ((weir_fleet_linked == 1 or weir_fleet_members) and on () weir_fleet_backlog_bytes{state="failing"} > 0)
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -78,7 +78,7 @@ groups:
             unless on (job, component_id, endpoint) max_over_time(weir_fleet_backlog_bytes{state="failing"}[2m]) > 0
           ) or (
             weir_lane_oldest_age_seconds > 300 unless weir_lane_state >= 4
-            unless on (instance) (weir_fleet_linked == 1 and on () weir_fleet_backlog_oldest_age_seconds > 240)
+            unless on (instance) ((weir_fleet_linked == 1 or weir_fleet_members) and on () weir_fleet_backlog_oldest_age_seconds > 240)
           )
         for: 5m
         labels: {severity: warning}
@@ -105,7 +105,7 @@ groups:
         expr: |
           weir_component_health{state=~"unhealthy|blocked"} == 1
           unless (
-            weir_component_health and on (instance) weir_fleet_linked == 1
+            weir_component_health and on (instance) (weir_fleet_linked == 1 or weir_fleet_members)
             and on (component_id) max_over_time(weir_fleet_backlog_bytes{state="failing"}[2m]) > 0
           )
         for: 5m

@@ -57,7 +57,7 @@ public sealed class RouteCommandTests : IAsyncLifetime
         await Task.WhenAll(_main.WaitAsync(2, Eventually.Patience), _archive.WaitAsync(1, Eventually.Patience));
 
         var doctor = await WeirCommand.RunAsync("doctor", "--addr", address);
-        var audit = await WeirCommand.RunAsync("audit", "--addr", address);
+        var audit = await WeirCommand.RunAsync("audit", "--lines", "--addr", address);
         using var traced = await client.PostAsync("/api/v1/xray", JsonContent.Create(JsonNode.Parse(
             """{"component": "loki.process.kinds", "entry": {"line": "audit 9", "timestamp": "1", "labels": {}}}""")));
         using var tail = new StreamReader(await client.GetStreamAsync("/api/v1/tail?selector=audit"));

@@ -116,6 +116,7 @@ public sealed class LargeClusterScreenTests(PageTrial trial) : IClassFixture<Pag
         var (offset, limit) = ((int)JsonNode.Parse(query["offset"] ?? "0")!, (int)JsonNode.Parse(query["limit"]!)!);
         var page = answer["page"]!;
         (page["offset"], page["matched"], page["nodes"]) = (offset, names.Count, 250);
+        names = [.. names.Skip(offset).Take(limit)];
 
         var template = answer["members"]![0]!;
         answer["members"] = new JsonArray([.. names.Select(name =>

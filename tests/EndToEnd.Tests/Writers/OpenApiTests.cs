@@ -153,7 +153,8 @@ public sealed class OpenApiTests(ITestOutputHelper output)
         await api.CallAsync("moveLaneToTenant", $"{lane}?to=t0");
         await api.CallAsync("discardLane", lane, status: 409);
         await api.CallAsync("moveLane", $"{lane}?to=e1");
-        await api.CallAsync("discardLane", $"{lane}?force=true");
+        var other = (await node.ShowsAsync("lanes", "endpoint", "e1", "tenant", "t2"))["id"];
+        await api.CallAsync("discardLane", $"{other}?force=true");
 
         foreach (var id in (string[])["rebalanceShards", "testEndpoints", "testAlertReceivers"])
             await api.CallAsync(id);
