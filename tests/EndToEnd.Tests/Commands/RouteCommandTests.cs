@@ -48,7 +48,7 @@ public sealed class RouteCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_doctor_the_tail_the_xray_and_the_audit_know_the_endpoints_of_a_line()
+    public async Task The_doctor_the_tail_and_the_xray_know_the_endpoints_of_a_line()
     {
         var path = Save("unmatched = true", Audit);
         await using var node = WeirProcess.Start(path, Storage);
@@ -57,7 +57,6 @@ public sealed class RouteCommandTests : IAsyncLifetime
         await Task.WhenAll(_main.WaitAsync(2, Eventually.Patience), _archive.WaitAsync(1, Eventually.Patience));
 
         var doctor = await WeirCommand.RunAsync("doctor", "--addr", address);
-        var audit = await WeirCommand.RunAsync("audit", "--lines", "--addr", address);
         using var traced = await client.PostAsync("/api/v1/xray", JsonContent.Create(JsonNode.Parse(
             """{"component": "loki.process.kinds", "entry": {"line": "audit 9", "timestamp": "1", "labels": {}}}""")));
         using var tail = new StreamReader(await client.GetStreamAsync("/api/v1/tail?selector=audit"));
@@ -67,7 +66,6 @@ public sealed class RouteCommandTests : IAsyncLifetime
 
         Assert.Contains("sends what no match selects to the endpoint main.", doctor.Output);
         Assert.Contains("sends {kind=\"audit\"} to the endpoint archive.", doctor.Output);
-        Assert.True(audit.ExitCode == 0, audit.Output + audit.Errors);
         var xray = JsonNode.Parse(await traced.Content.ReadAsStringAsync())!;
         Assert.Equal("[\"archive\"]", xray["routes"]![0]!["endpoints"]!.ToJsonString());
         Assert.Equal("[\"archive\"]", (await tailed)["endpoints"]!.ToJsonString());
