@@ -63,7 +63,8 @@ def run(component: str, section: str, path: str, encode: Encode, headers: dict[s
         start_promtail(rig, section)
     else:
         rig.start(LOKI_WRITE + component)
-    return rig.push(path, [encode([create_logfmt(rig.random) for _ in range(size)]) for _ in range(REQUESTS)], headers)
+    return rig.push(path.replace("PROGRAM", "promtail" if rig.program.is_promtail else "loki"),
+                     [encode([create_logfmt(rig.random) for _ in range(size)]) for _ in range(REQUESTS)], headers)
 
 
 def run_gelf(rig: Rig, size: int) -> float:
@@ -94,7 +95,7 @@ def create(name: str, section: str, path: str, encode: Encode, headers: dict[str
 CASES = [
     create("loki.source.api with JSON", "loki_push_api", "/loki/api/v1/push", encode_json, JSON),
     create("loki.source.api with protobuf", "loki_push_api", "/loki/api/v1/push", encode_protobuf, PROTOBUF),
-    create("loki.source.api with text", "loki_push_api", "/promtail/api/v1/raw",
+    create("loki.source.api with text", "loki_push_api", "/PROGRAM/api/v1/raw",
            lambda lines: "\n".join(lines).encode(), {"Content-Type": "text/plain"}),
     create("loki.source.heroku", "heroku_drain", "/heroku/api/v1/drain", encode_logplex,
            {"Content-Type": "application/logplex-1"}),

@@ -31,7 +31,7 @@ def start_services(rig: Rig, size: int) -> None:
     rig.start(LOKI_WRITE + f"""loki.source.file "apps" {{
           targets    = [{"".join(targets)}]
           forward_to = [loki.write.out.receiver]
-        }}""", "--store.copy=1d")
+        }}""", "--store.copy=1d", "--store.enabled")
     rig.settle()
     rig.require_delivery()
 

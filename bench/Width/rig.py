@@ -102,7 +102,8 @@ class Rig(contextlib.ExitStack):
 
     def start(self, configuration: str, *flags: str) -> None:
         self.write("config.alloy", configuration)
-        self.launch("run", "config.alloy", "--storage.path=storage", f"--server.http.listen-addr={self.admin}", *flags)
+        self.launch("run", "config.alloy", "--storage.path=storage", f"--server.http.listen-addr={self.admin}",
+                    "--stability.level=experimental", *flags)
         self.wait_for(lambda: self.ask("/-/ready"))
         self.settle(0.3)
 

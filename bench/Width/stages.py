@@ -9,7 +9,7 @@ from rig import Case, Rig
 
 CreateLine = Callable[[random.Random], str]
 
-LINES = 5000
+LINES = 15000
 LONG_WORDS = 280  # about 2 KB
 LOGFMT = {"logfmt": {"mapping": {"level": "", "user": "", "path": "", "took": "", "trace_id": ""}}}
 
@@ -52,7 +52,8 @@ def run_alloy(component: str, create: CreateLine, rig: Rig, size: int) -> float:
           labels     = {{ job = "app" }}
           forward_to = [{receiver}]
         }}""")
-    command = ["run", "config.alloy", "--storage.path=storage", f"--server.http.listen-addr={rig.admin}"]
+    command = ["run", "config.alloy", "--storage.path=storage", f"--server.http.listen-addr={rig.admin}",
+               "--stability.level=experimental"]
     return subtract_start(rig, command)
 
 
@@ -65,7 +66,8 @@ def subtract_start(rig: Rig, command: list[str]) -> float:
 
 
 def of_promtail(name: str, *stages: object, create: CreateLine = create_logfmt) -> Case:
-    return Case(name, "line", LINES, partial(run_promtail, list(stages), create), has_peer=True)
+    return Case(name, "line", LINES // 5 if create is create_long else LINES, partial(run_promtail, list(stages), create),
+                has_peer=True)
 
 
 def of_alloy(name: str, kind: str, body: str, create: CreateLine = create_logfmt) -> Case:
