@@ -63,8 +63,8 @@ def run(component: str, section: str, path: str, encode: Encode, headers: dict[s
         start_promtail(rig, section)
     else:
         rig.start(LOKI_WRITE + component)
-    return rig.push(path.replace("PROGRAM", "promtail" if rig.program.is_promtail else "loki"),
-                     [encode([create_logfmt(rig.random) for _ in range(size)]) for _ in range(REQUESTS)], headers)
+    path = path.replace("PROGRAM", "promtail" if rig.program.is_promtail else "loki")
+    return rig.push(path, [encode([create_logfmt(rig.random) for _ in range(size)]) for _ in range(REQUESTS)], headers)
 
 
 def run_gelf(rig: Rig, size: int) -> float:
