@@ -58,6 +58,11 @@ public interface IComponentHost
     /// <returns>Null if the host has no graph.</returns>
     internal IReadOnlyList<ConfiguredComponent>? ListConfigured() => null;
 
+    /// <returns>The arguments in force if the object is a component of the running configuration, or else
+    /// null.</returns>
+    internal object? FindOptions(object component) =>
+        ListConfigured()?.FirstOrDefault(one => ReferenceEquals(one.Component, component))?.Options;
+
     /// <summary>The ids of the discoveries that the arguments depend on, directly or indirectly, and that have not
     /// listed their targets yet. Meant to be read in <see cref="IComponent.ApplyAsync"/>.</summary>
     internal IReadOnlyList<string> UnlistedDiscoveries => [];

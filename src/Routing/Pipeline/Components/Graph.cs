@@ -28,6 +28,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
     private volatile IReadOnlyList<GraphNode> _nodes = [];
     private volatile IReadOnlyList<ComponentState> _delayed = [];
     private Dictionary<string, GraphNode> _byId = [];
+    private volatile Dictionary<object, GraphNode> _byComponent = [];
     private PlanGraph _plan = static _ => GraphPlan.Of([]);
     private HashSet<string> _shapedBy = [];
 
@@ -275,7 +276,7 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
             id => _exported.Writer.TryWrite((id, time.GetTimestamp())), ReshapeAsync)
         {
             ListGraph = ListIdsAsync, ListConfigured = ListConfigured, UnlistedDiscoveries = change.Unlisted[plan.Id],
-            Ports = _ports, StartGate = StartGate,
+            Ports = _ports, StartGate = StartGate, FindByComponent = one => _byComponent.GetValueOrDefault(one),
         };
         change.Made.Add(made);
         var isMade = await TryMakeAsync(made, options, change.Errors, cancel);
@@ -321,6 +322,8 @@ public sealed class Graph(MakeComponent make, LabelSets labels, NodeEvents event
         _delayed = delayed; // set before _nodes, so that no reader sees a component twice
         _nodes = next;
         _byId = next.ToDictionary(node => node.Id, StringComparer.Ordinal);
+        _byComponent = next.DistinctBy(node => node.Configured.Component)
+            .ToDictionary(object (node) => node.Configured.Component!);
         _shapedBy = [.. plan.ShapedBy, .. change.Delayed.Values.Select(late => late.Id)];
         events.HeldSources.NoteGraph(
             next.ToDictionary(node => node.Id, IReadOnlyList<string> (node) => [.. node.Plan.References]));

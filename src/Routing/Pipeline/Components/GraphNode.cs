@@ -73,6 +73,8 @@ internal sealed class GraphNode(
 
     public Func<IReadOnlyList<ConfiguredComponent>>? ListConfigured { get; init; }
 
+    public Func<object, GraphNode?>? FindByComponent { get; init; }
+
     public ConfiguredComponent Configured => new(Id, _component, Options);
 
     public object? Options { get; private set; }
@@ -135,6 +137,8 @@ internal sealed class GraphNode(
     public Task<IReadOnlySet<string>?> ListComponentsAsync(CancellationToken cancel) => ListGraph(cancel);
 
     IReadOnlyList<ConfiguredComponent>? IComponentHost.ListConfigured() => ListConfigured?.Invoke();
+
+    object? IComponentHost.FindOptions(object component) => FindByComponent?.Invoke(component)?.Configured.Options;
 
     /// <summary>Replaces the exports without notifying the components that use them.</summary>
     /// <returns>The previous exports.</returns>

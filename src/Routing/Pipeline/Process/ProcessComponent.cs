@@ -137,12 +137,11 @@ public sealed class ProcessComponent(IComponentHost host, StageProcess process)
     /// component has changed.</summary>
     private List<object> ListDownstream(IReadOnlyList<ILogsReceiver> receivers)
     {
-        var graph = Host.ListConfigured() ?? [];
         var found = new List<object>();
         var pending = new Queue<ILogsReceiver>(receivers);
         while (pending.TryDequeue(out var receiver))
         {
-            var options = graph.FirstOrDefault(one => ReferenceEquals(one.Component, receiver))?.Options;
+            var options = Host.FindOptions(receiver);
             if (options is null || found.Exists(one => ReferenceEquals(one, options))) continue;
             found.Add(options);
             foreach (var slot in RecordSchema.Of(options.GetType()).Slots)
