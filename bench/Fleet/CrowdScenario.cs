@@ -41,6 +41,9 @@ internal static class CrowdScenario
             string? checkFailure = null;
             if (setup.FindOption("--no-check") is null)
                 await MeasureAsync("cluster check", async () => checkFailure = await CheckAsync(fleet, count));
+            await MeasureAsync("finding owners", () => Parallel.ForEachAsync( // each move needs a TLS handshake
+                hosts, new ParallelOptions { MaxDegreeOfParallelism = 2 * JoinsAtOnce },
+                async (host, _) => await host.OfferAsync(TimeSpan.Zero, every, every)));
             await MeasureAsync("first lines", () => OfferAsync(2 * every)); // a host keeps its second call
             latencies.Take();
             var delivering = await MeasureAsync("lines", () => OfferAsync(duration));
