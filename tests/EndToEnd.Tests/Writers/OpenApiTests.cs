@@ -97,6 +97,8 @@ public sealed class OpenApiTests(ITestOutputHelper output)
         fleet.Lines.Write(node.Name, 0);
         fleet.Sinks[0].MoodOf = tenant =>
             tenant switch { "t1" => SinkMood.Refuse, "t2" => SinkMood.Fail, _ => SinkMood.Accept };
+        // A move omits the lines that its target has accepted, and removes a lane that is left empty.
+        fleet.Sinks[1].MoodOf = tenant => tenant == "t2" ? SinkMood.Fail : SinkMood.Accept;
         return node;
     }
 
