@@ -38,9 +38,6 @@ internal sealed partial class JobConverter
     private void AddPushes()
     {
         if (AddByFields("loki_push_api", "loki.source.api", SourceFields.Push) is not { } push) return;
-        Diagnostics.Warning(push.Place,
-            "loki_push_api: raw lines are accepted at /loki/api/v1/raw, not at /promtail/api/v1/raw",
-            "update the path in the senders");
         if (push.Sub("server")?.Find("http_listen_port") is null)
             Diagnostics.Warning(push.Place, "loki_push_api specifies no port: as in Promtail, the system chooses one",
                 "add server: {http_listen_port: 3500}");

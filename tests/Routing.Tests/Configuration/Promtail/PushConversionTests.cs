@@ -14,11 +14,9 @@ public sealed class PushConversionTests
 
     [Theory]
     [InlineData("loki_push_api: {labels: {a: b}}",
-        "5:3: warning: loki_push_api: raw lines are accepted at /loki/api/v1/raw, not at /promtail/api/v1/raw ",
         "5:3: warning: loki_push_api specifies no port: as in Promtail, the system chooses one "
         + "(add server: {http_listen_port: 3500})")]
     [InlineData("loki_push_api: {server: {http_listen_address: 127.0.0.1}}",
-        "5:3: warning: loki_push_api: raw lines are accepted at /loki/api/v1/raw, not at /promtail/api/v1/raw ",
         "5:3: warning: loki_push_api specifies no port: as in Promtail, the system chooses one ")]
     public void A_push_api_without_a_port_is_told_so(string yaml, params string[] expected)
     {

@@ -23,7 +23,7 @@ internal sealed class LinesRoutes(
     {
         foreach (var path in (string[])["/loki/api/v1/push", "/api/v1/push"])
             routes.MapPost(path, context => AnswerAsync(context, path, Push));
-        foreach (var path in (string[])["/loki/api/v1/raw", "/api/v1/raw"])
+        foreach (var path in (string[])["/loki/api/v1/raw", "/api/v1/raw", "/promtail/api/v1/raw"])
             routes.MapPost(path, context => AnswerAsync(context, path, Raw));
         routes.MapGet("/ready", context => AdminServer.TextAsync(context, StatusCodes.Status200OK, "ready"));
     }

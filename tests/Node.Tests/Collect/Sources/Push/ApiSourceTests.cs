@@ -81,6 +81,7 @@ public sealed class ApiSourceTests : IAsyncLifetime
     [Theory]
     [InlineData("/loki/api/v1/raw")]
     [InlineData("/api/v1/raw")]
+    [InlineData("/promtail/api/v1/raw")]
     public async Task Raw_lines_are_delivered_one_by_one(string path)
     {
         _options = _options with { Labels = new Dictionary<string, string> { ["job"] = "raw" } };
