@@ -134,4 +134,11 @@ internal sealed class OfferFleet : IFleetWorld
     }
 
     public Task<TimeSpan> DeliveredAsync() => UntilAsync(() => Hosts.All(host => host.IsDone), 0.5);
+
+    /// <summary>Delivers one line of each host. Each takes its own request, because its stream is new.</summary>
+    public Task<TimeSpan> BeginStreamsAsync()
+    {
+        foreach (var host in Hosts) host.Write(1);
+        return DeliveredAsync();
+    }
 }

@@ -21,12 +21,13 @@ public sealed class OfferTests
 
         fleet.Play(async () =>
         {
+            await fleet.BeginStreamsAsync();
             foreach (var host in fleet.Hosts) host.Write(3);
             await fleet.DeliveredAsync();
         });
 
-        Assert.Equal(60, _stored.Distinct().Count());
-        Assert.Equal(OfferFleet.Slots, _pushes.Count);
+        Assert.Equal(20 + 60, _stored.Distinct().Count());
+        Assert.Equal(20 + OfferFleet.Slots, _pushes.Count);
     }
 
     [Fact]
@@ -213,13 +214,14 @@ public sealed class OfferTests
     public void A_dead_letter_is_kept_by_its_own_host_and_names_neither_other_hosts_nor_the_endpoint()
     {
         var fleet = Fleet(hosts: 6, writers: 1);
-        _answer = push => ScriptedPushClient.Status(400, string.Join('\n', push.Entries.Select(entry =>
-            $"entry for stream '{entry.Stream}' has timestamp too new: 2030-01-01T00:00:00Z, says "
-            + "loki.internal:3100")));
         fleet.HasFreshLines = true;
 
         fleet.Play(async () =>
         {
+            await fleet.BeginStreamsAsync();
+            _answer = push => ScriptedPushClient.Status(400, string.Join('\n', push.Entries.Select(entry =>
+                $"entry for stream '{entry.Stream}' has timestamp too new: 2030-01-01T00:00:00Z, says "
+                + "loki.internal:3100")));
             foreach (var host in fleet.Hosts) host.Write(1);
             await fleet.DeliveredAsync();
         });
@@ -228,10 +230,10 @@ public sealed class OfferTests
         Assert.All(fleet.Hosts, host =>
         {
             var letter = Assert.Single(host.Spool.DeadLetters).Letter;
-            Assert.Equal($"{host.Id}:0", Assert.Single(ScriptedPushClient.Decode(letter.Body.Span, "")).Line);
+            Assert.Equal($"{host.Id}:1", Assert.Single(ScriptedPushClient.Decode(letter.Body.Span, "")).Line);
             Assert.DoesNotContain("loki.internal", letter.Detail);
             Assert.All(fleet.Hosts.Except([host]), other => Assert.DoesNotContain(other.Id, letter.Detail));
-            Assert.Equal((0, 1), (host.Ledger.Delivered.Lines, host.Ledger.DeadLetters.Lines));
+            Assert.Equal((1, 1), (host.Ledger.Delivered.Lines, host.Ledger.DeadLetters.Lines));
         });
     }
 

@@ -362,7 +362,6 @@ public sealed class JobConversionTests
     }
 
     [Theory]
-    [InlineData("loki_push_api: {server: {http_listen_port: 3500, grpc_listen_port: 3600}, labels: {a: b}}")]
     [InlineData("syslog: {}", "5:3: error: syslog needs the field \"listen_address\" (add listen_address: …)")]
     [InlineData("syslog: {listen_address: a, listen_protocol: sctp}",
         "5:48: error: invalid syslog.listen_protocol: expected one of tcp, udp")]

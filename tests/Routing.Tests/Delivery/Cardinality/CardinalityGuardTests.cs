@@ -34,8 +34,8 @@ public sealed class CardinalityGuardTests
 
         Assert.Equal(
         [
-            ("a", """{job="api", user="a"}""", ""), ("b", """{job="api", user="b"}""", ""),
-            ("a", """{job="api", user="a"}""", ""), ("c", """{job="api"}""", """{"user":"c"}"""),
+            ("a", """{job="api", user="a"}""", ""), ("a", """{job="api", user="a"}""", ""),
+            ("b", """{job="api", user="b"}""", ""), ("c", """{job="api"}""", """{"user":"c"}"""),
             ("a", """{job="api"}""", """{"user":"a"}"""),
         ], InOrderOfArrival(Entries));
         Assert.Equal(2, _fixture.Metric("weir_cardinality_entries_changed_total", "demote"));

@@ -117,7 +117,7 @@ public sealed class WriteArgumentTests
     {
         _answerTime = TimeSpan.FromSeconds(5);
 
-        Run(Write(endpoint), () => SendStreamsAsync("job", 40));
+        Run(Write(endpoint + "\n reconcile { prove = false }"), () => SendStreamsAsync("job", 40));
 
         Assert.Equal((4, isParallel), (_pushedAt.Count, _pushedAt[1] - _pushedAt[0] < _answerTime));
     }

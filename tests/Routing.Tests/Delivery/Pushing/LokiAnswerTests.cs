@@ -1,3 +1,5 @@
+using Weir.Protocol.Time;
+using Weir.Routing.Delivery.Pushing.Backends.Loki.Composing;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Tests.Delivery.Pushing;
@@ -106,15 +108,40 @@ public sealed class LokiAnswerTests
         AssertFates(loki, "a1 a2 a3 b1 b2", "stream_limit_reached: c1 c2");
     }
 
+    [Theory]
+    [InlineData(200)]
+    [InlineData(403)]
+    public void A_new_stream_does_not_hide_before_one_that_only_Loki_knows(int queries)
+    {
+        var rules = new LokiRules(_fixture.Time) { StreamsMax = 1 };
+        var loki = new RuledLoki(rules, queries);
+        rules.Take([new("", """{app="a"}""", UnixNanoseconds.Of(_fixture.Time.GetUtcNow()), "earlier")], 0, _ => { });
+
+        Deliver(loki, Lines("b1 c1 a1"));
+
+        AssertFates(loki, "a1", "stream_limit_reached: b1 c1");
+    }
+
     [Fact]
-    public void A_new_stream_costs_no_request_and_each_stream_keeps_its_order()
+    public void A_push_with_more_new_streams_than_a_host_has_containers_is_one_request()
+    {
+        var loki = new RuledLoki(new LokiRules(_fixture.Time));
+        var lines = Enumerable.Range(0, RequestComposer.NewAloneMax + 1).Select(i => new RuledLine($"n{i}", "n"));
+
+        Deliver(loki, [.. lines]);
+
+        Assert.Single(loki.Client.Pushes);
+    }
+
+    [Fact]
+    public void One_new_stream_costs_no_request_and_each_stream_keeps_its_order()
     {
         var loki = new RuledLoki(new LokiRules(_fixture.Time));
 
-        Deliver(loki, Lines("a1"), Lines("b1 a2 c1 b2 a3"), Lines("b3 a4"));
+        Deliver(loki, Lines("a1"), Lines("b1 a2 c1 b2 a3"), Lines("b3 c2 a4"));
 
         Assert.Equal(
-            ["a1", "a2 a3 b1 b2 c1", "b3 a4"],
+            ["a1", "a2 a3 b1 b2", "c1", "b3 c2 a4"],
             loki.Client.Pushes.Select(push => string.Join(' ', push.Entries.Select(entry => entry.Line))));
     }
 
@@ -140,7 +167,7 @@ public sealed class LokiAnswerTests
         Deliver(loki, [bad], [good, bad with { Text = "too" }, new("b", "b1")]);
 
         AssertFates(loki, "a1 b1", "ingester_error: bad too");
-        Assert.Equal(3, loki.Client.Pushes.Count);
+        Assert.Equal(4, loki.Client.Pushes.Count);
     }
 
     [Theory]

@@ -45,7 +45,7 @@ public sealed class LookupTests : ReconciliationRig
             for (var i = 0; i <= Reconciliation.QueriesMax; i++)
                 batch.Add(1_700_000_000_000_000_000, Labels(($"only{i}", "x")), "line"u8, 0);
             await SendAsync(batch);
-        });
+        }, proves: false);
 
         Assert.Empty(endpoint.Query.Asked);
         Assert.Equal(1, Fixture.Metric(Lookups, "skipped_over_limit"));
@@ -159,7 +159,7 @@ public sealed class LookupTests : ReconciliationRig
             for (var i = 0; i < values.Length; i++)
                 Add(batch, 1_700_000_000_000_000_000 + i, i, ("job", "test"), ("file", values[i]));
             await SendAsync(batch);
-        });
+        }, proves: false);
 
         Assert.Single(endpoint.Query.Asked);
         AssertDelivered("found", found: values.Length, missing: 0);
@@ -176,7 +176,7 @@ public sealed class LookupTests : ReconciliationRig
             for (var i = 0; i < Streams; i++)
                 Add(batch, 1_700_000_000_000_000_000, i, ("file", $"/var/log/{i}/{new string('x', 40)}"));
             await SendAsync(batch);
-        });
+        }, proves: false);
 
         Assert.All(endpoint.Query.Asked, query => Assert.True(
             query.Selector.Length <= StreamSelectors.SelectorCharactersMax + 1, $"{query.Selector.Length} characters"));

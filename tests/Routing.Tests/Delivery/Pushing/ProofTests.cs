@@ -228,7 +228,7 @@ public sealed class ProofTests : LokiTrial
     }
 
     [Theory]
-    [InlineData(0, true, 0, 0)]
+    [InlineData(0, true, 9, 9)] // in the first push, all ten streams are new
     [InlineData(120, false, 0, 0)]
     [InlineData(120, true, 8 * 9, 14 * 9)]
     [InlineData(60, true, 100 * 9, 100 * 9)]

@@ -27,12 +27,16 @@ public abstract class ReconciliationRig
     private protected void Deliver(StoringEndpoint endpoint, params string[] lines) =>
         Run(endpoint, () => Fixture.SendAsync(lines));
 
-    private protected void Run(StoringEndpoint endpoint, Func<Task> send) =>
-        Fixture.Run(DeliveryFixture.Settings(endpoint.SettingsAt(Fixture.Time)), async () =>
+    /// <param name="proves">False lets new streams share a request.</param>
+    private protected void Run(StoringEndpoint endpoint, Func<Task> send, bool proves = true)
+    {
+        var settings = endpoint.SettingsAt(Fixture.Time) with { ProvesPushes = proves };
+        Fixture.Run(DeliveryFixture.Settings(settings), async () =>
         {
             await send();
             await Fixture.DeliveredAsync();
         });
+    }
 
     private protected async Task SendAsync(LogBatch batch)
     {

@@ -32,7 +32,7 @@ public sealed class UnparsableLabelsTests
     {
         Run(() => SendAsync(("good1", Valid), ("odd", new Label(name, value)), ("good2", new Label("app", "b"))));
 
-        Assert.Equal("good1,good2 odd", DeliveryFixture.Lines(_loki.Client.Pushes));
+        Assert.Equal("good1 good2 odd", DeliveryFixture.Lines(_loki.Client.Pushes));
         Assert.Equal("good1 good2", _loki.Lines);
         Assert.Equal(["odd"], DeadLines);
         var letter = Assert.Single(_fixture.Spool.DeadLetters).Letter;

@@ -16,9 +16,6 @@ public sealed class RetrySimulationTests
 
     private readonly List<string> _acceptable = [];
     private readonly HashSet<string> _reasons = [];
-
-    // Loki can hide its stream limit under a 204 if a node wrongly takes the last stream for new, as after a restart.
-    private readonly HashSet<string> _hidden = [];
     private int _tooOld;
     private bool _wasFull;
 
@@ -34,7 +31,6 @@ public sealed class RetrySimulationTests
             var rig = new RetryRig(writers, canRead, hosts: 3, seed);
             if (seed % 2 == 1) rig.Endpoint = rig.Endpoint with { RetriesMax = 2 };
             _acceptable.Clear();
-            _hidden.Clear();
             _tooOld = 0;
 
             var fault = Record.Exception(() =>
@@ -93,23 +89,10 @@ public sealed class RetrySimulationTests
         rig.Loki.Gateway = push =>
         {
             if (outage == 0) return RetryRig.Refused;
-            if (outage != 1 || random.Next(2) == 0) return Take(rig, push);
+            if (outage != 1 || random.Next(2) == 0) return rules.Take(push.Entries, 0, rig.Loki.Held.Add);
             if (random.Next(2) == 0) rules.Take(push.Entries, 0, rig.Loki.Held.Add);
             return ScriptedPushClient.Status(504);
         };
-    }
-
-    private PushAnswer Take(RetryRig rig, ReceivedPush push)
-    {
-        var streams = rig.Loki.Held.Select(entry => entry.Stream).ToHashSet();
-        var answer = rig.Loki.Rules.Take(push.Entries, 0, rig.Loki.Held.Add);
-        if (answer.Status == 204 && push.Entries.Count > 0 && streams.Contains(push.Entries[^1].Stream))
-        {
-            var rejected = push.Entries.Where(entry => !rig.Loki.Held.Exists(held => held.Stream == entry.Stream));
-            _hidden.UnionWith(rejected.Select(entry => entry.Line));
-        }
-
-        return answer;
     }
 
     private void Write(RetryRig rig, StormHost host, Random random)
@@ -162,8 +145,7 @@ public sealed class RetrySimulationTests
         var unconfirmed = rig.Letters.FindAll(LetterRules.MayBeStored);
         var kept = unconfirmed.SelectMany(ReadLines).ToHashSet();
         var stored = held.Select(entry => entry.Line).ToHashSet();
-        Assert.InRange(_hidden.Except(stored).Count(), 0, 2);
-        Assert.Empty(_acceptable.Except(kept).Except(_hidden).Where(line =>
+        Assert.Empty(_acceptable.Except(kept).Where(line =>
             !line.Chunk(RetryRig.LineBytesMax).All(piece => stored.Contains(new string(piece)))).Select(Shorten));
         if (canRead) Assert.Empty(_acceptable.Intersect(kept).Select(Shorten));
 

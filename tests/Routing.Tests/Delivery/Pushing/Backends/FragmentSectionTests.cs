@@ -101,10 +101,13 @@ public sealed class FragmentSectionTests
     private List<ComposedRequest> Compose(List<Fragment> push, string fast)
     {
         var knowledge = new EndpointKnowledge(_time);
-        var hashes = fast.Select(stream => StreamElement.Hash(_labels.Of([new Label("app", $"{stream}")]).Stream));
-        knowledge.NoteRateLimit(hashes, rate: 1_000_000);
+        var known = "abcde".Select(stream => new PushedStream(Hash(stream)));
+        knowledge.NoteAnswered(new ComposedRequest([], [.. known]), isAccepted: true);
+        knowledge.NoteRateLimit(fast.Select(Hash), rate: 1_000_000);
         var endpoint = new PushRig().Endpoint with { BatchBytes = 1024 * 1024 };
         var rules = new CompositionRules(endpoint, knowledge, _time.GetUtcNow(), NeedsProof: true, MayWait: true);
         return RequestComposer.Compose(push, rules, PushRig.Encoders);
+
+        int Hash(char stream) => StreamElement.Hash(_labels.Of([new Label("app", $"{stream}")]).Stream);
     }
 }

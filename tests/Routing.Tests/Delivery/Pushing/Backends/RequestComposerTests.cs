@@ -9,14 +9,15 @@ namespace Weir.Routing.Tests.Delivery.Pushing.Backends;
 public sealed class RequestComposerTests
 {
     [Theory]
-    [InlineData("a0 b0|a0", "a0b0a0")]
-    [InlineData("a90 b0 c0", "b0c0 a90")]
+    [InlineData("a0 b0|a0", "a0a0 b0")]
+    [InlineData("a0 b0|a0", "a0b0a0", false)]
+    [InlineData("a90 b0 c0", "b0 c0 a90")]
     [InlineData("a90 b90|a80 b80", "a90a80 b90b80")]
     [InlineData("a90 a0|a170 a80", "a170a90a80a0")]
     [InlineData("a20000 a10090 a10075 a10000 a0", "a20000a10090 a10075 a10000a0")]
     [InlineData("a90 b0", "a90b0", false)]
     [InlineData("a90 b0|b1|b2|b3", "b0b1 b2b3 a90", true, 4)]
-    public void Late_streams_get_their_own_requests(
+    public void Late_and_new_streams_get_their_own_requests(
         string fragments, string requests, bool needsProof = true, int batchBytes = 1000)
     {
         var time = new ManualTime();

@@ -151,7 +151,10 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
         var now = lane.Time.GetUtcNow();
         var rateLimits = Knowledge.RateLimits;
         var isPacing = Knowledge.IsPacing;
-        var rules = new CompositionRules(lane.Endpoint, Knowledge, now, NeedsProof, _budget.MayWait);
+        var rules = new CompositionRules(lane.Endpoint, Knowledge, now, NeedsProof, _budget.MayWait)
+        {
+            IsAtStreamLimit = Memory.StreamLimit is not null,
+        };
         var requests = RequestComposer.Compose(fragments, rules, lane.Writer.Encoders);
         foreach (var request in requests)
         {

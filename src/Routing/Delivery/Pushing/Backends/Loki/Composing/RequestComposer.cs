@@ -12,7 +12,12 @@ namespace Weir.Routing.Delivery.Pushing.Backends.Loki.Composing;
 /// <param name="MayWait">Whether a stream with old timestamps may be slowed down, to keep Loki from sharding
 /// it.</param>
 internal sealed record CompositionRules(
-    EndpointSettings Endpoint, EndpointKnowledge Knowledge, DateTimeOffset Now, bool NeedsProof, bool MayWait);
+    EndpointSettings Endpoint, EndpointKnowledge Knowledge, DateTimeOffset Now, bool NeedsProof, bool MayWait)
+{
+    /// <summary>Whether the tenant is known to be at its stream limit. <see cref="LineSearch"/> then separates the new
+    /// streams.</summary>
+    public bool IsAtStreamLimit { get; init; }
+}
 
 /// <summary>Divides the fragments of one push into requests whose responses prove delivery. It does no I/O.</summary>
 /// <remarks>Loki reports only the error of the last element in a request's <c>streams</c> field. So a stream that Loki
@@ -25,6 +30,10 @@ internal sealed class RequestComposer
 {
     /// <summary>A stream with fewer bytes in a push is assumed to be below any per-stream rate limit of Loki.</summary>
     public const int LargeBytesMin = 16 * 1024;
+
+    /// <summary>The most new streams of a push that get a request each: the containers of a large host. More share one,
+    /// so that a label with runaway values does not cost a request for each line.</summary>
+    public const int NewAloneMax = 256;
 
     /// <summary>The usual limit, in nanoseconds, on how far clocks differ and how far one source's lines are out of
     /// order.</summary>
@@ -112,11 +121,29 @@ internal sealed class RequestComposer
     private List<ComposedRequest> ComposeShared(List<PushedStream> shared, List<PushedStream> own)
     {
         var rest = ExceedBatch(_fragments) ? Select(shared.ToHashSet().Contains) : [];
-        if (!ExceedBatch(rest))
-            return [JoinShared(shared, own, _rules.NeedsProof ? FindMisplacedLargest(shared) : null)];
+        if (ExceedBatch(rest))
+        {
+            List<Fragment>[] halves = [rest[..(rest.Count / 2)], rest[(rest.Count / 2)..]];
+            return [.. halves.SelectMany(half => new RequestComposer(half, _rules, _cutter).Compose())];
+        }
 
-        List<Fragment>[] halves = [rest[..(rest.Count / 2)], rest[(rest.Count / 2)..]];
-        return [.. halves.SelectMany(half => new RequestComposer(half, _rules, _cutter).Compose())];
+        if (!_rules.NeedsProof) return [JoinShared(shared, own, largest: null)];
+
+        var alone = ChooseNewAlone(shared);
+        var joined = alone.Count == 0 ? shared : [.. shared.Except(alone)];
+        List<ComposedRequest> requests = [JoinShared(joined, [.. own, .. alone], FindMisplacedLargest(joined))];
+        foreach (var stream in alone) requests.Add(new ComposedRequest(Select(other => other == stream), [stream]));
+        return requests;
+    }
+
+    /// <summary>Returns the new streams that cannot share a request with the first one. A stream that is new to this
+    /// node may exist in Loki, as after a restart. At the end of a request, it would hide that Loki has rejected the
+    /// other new streams at its stream limit.</summary>
+    private List<PushedStream> ChooseNewAlone(List<PushedStream> shared)
+    {
+        if (_rules.IsAtStreamLimit) return [];
+        var unknown = shared.FindAll(stream => stream.IsNew);
+        return unknown.Count is > 1 and <= NewAloneMax ? unknown[1..] : [];
     }
 
     private void CountStreams()
