@@ -143,6 +143,12 @@ class Rig(contextlib.ExitStack):
         self.settle(resting)
         return self.read_cpu() - before
 
+    def wait_for_delivery(self) -> None:
+        deadline = time.monotonic() + 60
+        while self.endpoint.received == 0 and time.monotonic() < deadline:
+            time.sleep(0.05)
+        self.require_delivery()
+
     def require_delivery(self) -> None:
         if self.endpoint.received == 0:
             raise RuntimeError(f"nothing was delivered: {(self.folder / 'node.log').read_text()[-300:]}")
