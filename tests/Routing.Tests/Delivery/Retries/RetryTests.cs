@@ -309,6 +309,23 @@ public sealed class RetryTests
         Assert.Equal((2, 0), (rig.Host.Ledger.Delivered.Lines, rig.Letters.Count));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Equal_pieces_of_neighbouring_lines_get_different_timestamps(int nanosecondsApart)
+    {
+        var rig = new RetryRig(writers: 0);
+        rig.Play(async () =>
+        {
+            var first = rig.Loki.Ago(0);
+            for (var i = 0; i < 5; i++)
+                rig.Host.Write("web", first + i * nanosecondsApart, $"{i}".PadRight(4 * RetryRig.LineBytesMax, 'x'));
+            await rig.WaitAsync(10);
+        });
+
+        Assert.Equal(5 * 4, rig.Loki.Held.DistinctBy(piece => (piece.Timestamp, piece.Line)).Count());
+    }
+
     [Fact]
     public void A_letter_whose_entries_the_disk_has_lost_is_never_resent()
     {

@@ -15,11 +15,15 @@ internal sealed record SplitLines(ReadOnlyMemory<byte> Request, List<int> Lines)
     /// <summary>The longest UTF-8 character, and so the smallest size at which a line can be split.</summary>
     public const int PieceBytesMin = 4;
 
-    /// <summary>Splits lines between characters. Each piece is a nanosecond later than the one before.</summary>
+    /// <summary>Splits lines between characters. A line's first piece has its timestamp, and each further one the next
+    /// nanosecond that is not taken. Loki's queries show only one of two equal entries with the same timestamp, and
+    /// neighbouring lines can have equal pieces.</summary>
     /// <param name="request">A valid push request.</param>
     /// <param name="lines">The indexes of the lines to split, which all belong to one stream.</param>
     /// <param name="isMarked">Whether the pieces get <see cref="PartName"/>.</param>
-    public static SplitLines Create(ReadOnlySpan<byte> request, int[] lines, int pieceBytesMax, bool isMarked)
+    /// <param name="taken">The timestamps of the stream's long lines and of their pieces. It gets the new ones.</param>
+    public static SplitLines Create(
+        ReadOnlySpan<byte> request, int[] lines, int pieceBytesMax, bool isMarked, HashSet<long> taken)
     {
         var wanted = lines.ToHashSet();
         var pieces = new ArrayBufferWriter<byte>();
@@ -36,12 +40,14 @@ internal sealed record SplitLines(ReadOnlyMemory<byte> Request, List<int> Lines)
             ownLabels = labels;
             var metadata = CopyMetadata(reader.Metadata);
             var rest = reader.Line;
+            var timestamp = reader.Timestamp;
             for (var part = 1; !rest.IsEmpty; part++)
             {
                 var piece = rest[..FindEnd(rest, pieceBytesMax)];
                 var mark = isMarked && part > 1
                     ? PushRequestWriter.MetadataOf(PartName, part.ToString(CultureInfo.InvariantCulture)) : [];
-                Write(pieces, reader.Timestamp + part - 1, piece, [.. metadata, .. mark]);
+                while (part > 1 && !taken.Add(timestamp)) timestamp++;
+                Write(pieces, timestamp, piece, [.. metadata, .. mark]);
                 origins.Add(line);
                 rest = rest[piece.Length..];
             }

@@ -28,13 +28,16 @@ internal sealed class LongLines(
         foreach (var stream in entries.ByStream(tooLong))
         {
             var longest = stream.Max(line => entries[line].LineBytes);
-            foreach (var lines in stream.Chunk(Math.Max(RequestBytesMax / longest, 1))) await SendAsync(lines, cancel);
+            var timestamps = stream.Select(line => entries[line].Timestamp).ToHashSet();
+            foreach (var lines in stream.Chunk(Math.Max(RequestBytesMax / longest, 1)))
+                await SendAsync(lines, timestamps, cancel);
         }
     }
 
-    private async ValueTask SendAsync(int[] lines, CancellationToken cancel)
+    private async ValueTask SendAsync(int[] lines, HashSet<long> timestamps, CancellationToken cancel)
     {
-        var split = SplitLines.Create(entries.Request.Span, lines, limit, isMarked: true);
+        var takenBefore = timestamps.ToHashSet();
+        var split = SplitLines.Create(entries.Request.Span, lines, limit, isMarked: true, timestamps);
         int[] all = [.. Enumerable.Range(0, split.Lines.Count)];
         var failed = await SendPiecesAsync(split, all, cancel);
 
@@ -42,7 +45,7 @@ internal sealed class LongLines(
         var marked = failed.FindAll(piece => RefusalText.IsAboutMetadata(piece.Why.Detail));
         if (marked.Count > 0)
         {
-            var plain = SplitLines.Create(entries.Request.Span, lines, limit, isMarked: false);
+            var plain = SplitLines.Create(entries.Request.Span, lines, limit, isMarked: false, takenBefore);
             var again = await SendPiecesAsync(plain, [.. marked.Select(piece => piece.Place)], cancel);
             failed = [.. failed.Except(marked), .. again];
         }
