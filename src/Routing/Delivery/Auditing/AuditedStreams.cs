@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Routing.Delivery.Pushing.Backends.Loki.Lookups;
 using Weir.Routing.Expressions.Patterns;
+using Weir.Routing.Foundation.Text;
 
 namespace Weir.Routing.Delivery.Auditing;
 
@@ -50,6 +51,19 @@ internal static class AuditedStreams
             var pattern = StreamSelectors.Quote($"({string.Join('|', values)})?");
             return new AuditedStream(names, $"{exclusions},{LokiLabels.ServiceName}=~{pattern}");
         }
+    }
+
+    /// <summary>Describes the streams that <see cref="ListHours"/> leaves out, because no query can select
+    /// them.</summary>
+    /// <returns>No text if there are none.</returns>
+    public static IEnumerable<string> DescribeUnparsable(IEnumerable<HourKey> keys, FleetCounts counts)
+    {
+        var streams = keys.GroupBy(key => key.Labels).Where(stream => SentStream.Parse(stream) is null).ToList();
+        if (streams.Count == 0) yield break;
+
+        var lines = streams.SelectMany(stream => stream).Sum(key => counts.Find(key)!.All.Lines);
+        yield return $"{Amount.Of(lines, "line")} with an invalid label name cannot be queried, such as those of "
+            + $"{streams[0].Key}. Loki rejects them: see `weir deadletters`, and rename the label";
     }
 
     private static string Format(DoubtfulStream names) =>

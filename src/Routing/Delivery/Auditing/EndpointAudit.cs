@@ -82,7 +82,9 @@ public sealed class EndpointAudit(string destination, EndpointSettings endpoint,
             .OrderBy(hour => hour.Key.Hour).ToList();
         var summary = new AuditSummary(hours, scope.ReadsAll, DepartedLines, endpoint.Lookup!.SharesServer);
         var findings = summary.Differing.Select(hour => CreateFinding(hour, observer));
-        return new AuditResult([.. findings], summary.Lines, string.Join("; ", summary.ListProblems(reader.Problem)))
+        var unparsable = AuditedStreams.DescribeUnparsable(keys, scope.Counts);
+        var problems = summary.ListProblems(reader.Problem).Concat(unparsable);
+        return new AuditResult([.. findings], summary.Lines, string.Join("; ", problems))
         {
             OverdueLines = isInTime ? 0 : hours.Where(hour => hour.Verdict is null).Sum(hour => hour.Sent.All.Lines),
             CountedLines = summary.CountedLines, OpenLines = summary.OpenLines, SharedLines = summary.SharedLines,

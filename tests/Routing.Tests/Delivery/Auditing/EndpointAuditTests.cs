@@ -148,6 +148,17 @@ public sealed class EndpointAuditTests
         Assert.Equal(result.Lines, result.CountedLines);
     }
 
+    [Fact]
+    public async Task Lines_with_an_invalid_label_name_do_not_pass_unmentioned()
+    {
+        _sent[0] = _sent[0] with { Labels = """{app.name="shop"}""" };
+
+        var result = await AuditAsync();
+
+        Assert.Contains("""{app.name="shop"}""", result.Problem, StringComparison.Ordinal);
+        Assert.Equal((Streams.Length - 1) * Hours * LinesOfHour, result.Lines);
+    }
+
     private static int HourOf(AuditFinding finding) => (int)(finding.Hour - DateTimeOffset.UnixEpoch).TotalHours;
 
     private static ReceivedEntry EntryOf(string stream, int hour, int line)
