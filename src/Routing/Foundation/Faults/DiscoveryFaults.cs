@@ -16,7 +16,8 @@ internal static class DiscoveryFaults
         Meaning = "The server of remote.http, import.http or HTTP discovery gives no usable response. The last one "
             + "stays in use.",
         Cause = "[[{subject}: ]]{error}",
-        Remedy = "check the url, the credentials and the server's log",
+        Remedy = "check the url, the credentials and the server's log; after a redirect to another server, use that "
+            + "server's address as the url",
     };
 
     public static readonly FaultKind LookupFailed = new("discovery.lookup_failed", FaultLevel.Error)

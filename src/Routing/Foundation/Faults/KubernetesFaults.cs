@@ -43,7 +43,9 @@ internal static class KubernetesFaults
         Meaning = "The API server returned an error or an invalid response, possibly inside a watch that it had "
             + "accepted.",
         Cause = "a request to the cluster at {subject} failed: {error}",
-        Remedy = "check the component's selectors, and the health of the API server (`kubectl get --raw /readyz`)",
+        Remedy = "[[{redirected:unless}check the component's selectors, and the health of the API server "
+            + "(`kubectl get --raw /readyz`)]]"
+            + "[[{redirected:if}use an address of the API server that does not redirect]]",
     };
 
     public static readonly FaultKind LogForbidden = new("kubernetes.log_forbidden", FaultLevel.Error)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Microsoft.AspNetCore.Http;
 using Weir.Node.Collect.Kubernetes.Api;
 using Weir.Support;
 
@@ -70,12 +71,43 @@ public sealed class ObjectWatchTests : IAsyncLifetime
         Assert.Contains(_problems, problem => problem.Contains("watch received no data", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(200, "text/html")]
+    [InlineData(401, "text/plain")]
+    public async Task A_redirect_to_a_login_server_is_named_instead_of_the_credentials(int status, string type)
+    {
+        await using var login = await FakeCluster.StartAsync();
+        login.Intercept = (context, cancel) =>
+        {
+            context.Response.StatusCode = status;
+            context.Response.ContentType = type;
+            return context.Response.WriteAsync("<p>Sign in", cancel);
+        };
+        _cluster.Intercept = (context, _) =>
+        {
+            context.Response.Redirect($"{login.Client.ApiServer}/login");
+            return Task.CompletedTask;
+        };
+
+        Start();
+        await _changed.UntilAsync("a fault", () => _watch.Fault is not null);
+
+        Assert.Equal("kubernetes.api_failed", _watch.Fault!.Code);
+        Assert.Contains($"after a redirect to {login.Client.ApiServer}/login", _watch.Fault["error"]);
+        Assert.Equal("use an address of the API server that does not redirect", _watch.Fault.Remedy);
+    }
+
     private Task StartAsync()
+    {
+        Start();
+        return _cluster.AskedAsync("watch=true");
+    }
+
+    private void Start()
     {
         _api = new KubernetesApi(KubernetesServer.Of(_cluster.Client, _ => null), _deadlines);
         _watch = new ObjectWatch<Pod>(_api, Pods, "", Note, TimeProvider.System);
         _running = _watch.RunAsync(_stop.Token);
-        return _cluster.AskedAsync("watch=true");
     }
 
     private void Note()

@@ -21,6 +21,9 @@ internal sealed class KubernetesException(string message, HttpStatusCode status 
     /// <summary>Whether the connection was established, but stayed silent or returned invalid data.</summary>
     public bool IsUnusable { get; init; }
 
+    /// <summary>Whether a redirect has led to a server that is not the API server.</summary>
+    public bool IsRedirected { get; init; }
+
     /// <summary>Whether a watch must restart with a new list after this failure, because resuming from its version
     /// could fail the same way forever. After a broken connection or a 429, it can resume.</summary>
     public bool NeedsList => IsUnusable || status is not (0 or HttpStatusCode.TooManyRequests);
@@ -28,12 +31,13 @@ internal sealed class KubernetesException(string message, HttpStatusCode status 
     /// <param name="host">The host of the API server.</param>
     public Fault ToFault(string host) => (status switch
     {
+        _ when IsRedirected => KubernetesFaults.ApiFailed,
         HttpStatusCode.Unauthorized => KubernetesFaults.Unauthorized,
         HttpStatusCode.Forbidden => KubernetesFaults.Forbidden,
         HttpStatusCode.NotFound => KubernetesFaults.ResourceUnknown,
         0 when !IsUnusable && InnerException is not JsonException => KubernetesFaults.Unreachable,
         _ => KubernetesFaults.ApiFailed,
-    }).Create(host).With("error", Message);
+    }).Create(host).With("error", Message).With("redirected", IsRedirected);
 }
 
 /// <summary>A client of the Kubernetes API that lists and watches objects, and reads container logs.</summary>
@@ -266,13 +270,17 @@ internal sealed class KubernetesApi(
         try
         {
             var answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancel);
-            if (answer.IsSuccessStatusCode) return answer;
+            var redirect = RedirectText.Of(answer);
+            var isLoginPage = redirect.Length > 0 && answer.Content.Headers.ContentType?.MediaType == "text/html";
+            if (answer.IsSuccessStatusCode && !isLoginPage) return answer;
             using (answer)
             {
                 var reason = ReasonOf(EchoedSecrets.Hide(await answer.Content.ReadAsStringAsync(cancel), answer));
                 throw new KubernetesException(
-                    $"{Asked(path, method)}: {(int)answer.StatusCode} {reason}{RedirectText.Of(answer)}",
-                    answer.StatusCode);
+                    $"{Asked(path, method)}: {(int)answer.StatusCode} {reason}{redirect}", answer.StatusCode)
+                {
+                    IsRedirected = isLoginPage || RedirectText.IsDeniedElsewhere(answer),
+                };
             }
         }
         catch (HttpRequestException fault)
