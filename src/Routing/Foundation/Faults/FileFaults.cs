@@ -31,6 +31,15 @@ internal static class FileFaults
         Effect = HealthEffect.None,
     };
 
+    public static readonly FaultKind NameInvalid = new("file.name_invalid", FaultLevel.Warning)
+    {
+        Meaning = "A wildcard found a file or folder whose name is not valid UTF-8. Weir cannot open it.",
+        Cause = "{subject} cannot be read, because its name is not valid UTF-8",
+        Remedy = "rename it, or exclude it with a wildcard in {own_exclude}",
+        Summary = "{count:name} cannot be decoded",
+        Effect = HealthEffect.None,
+    };
+
     public static readonly FaultKind Skipped = new("file.skipped", FaultLevel.Note)
     {
         Meaning = "A wildcard found a file or folder that Weir's user cannot read.",

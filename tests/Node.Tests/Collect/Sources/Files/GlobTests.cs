@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Weir.Node.Collect.Sources.Files;
 using Weir.Node.Collect.Sources.Files.Globbing;
 using Weir.Node.OperatingSystem.Linux;
@@ -201,6 +202,31 @@ public sealed class GlobTests
         Assert.Equal([$"{root}/a/b/two.log", $"{root}/a/link.log", $"{root}/a/one.log"], files);
         Assert.Contains($"{root}/a/b", walk.Folders);
         Directory.Delete(root, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("caf\\351.log", null, true)]
+    [InlineData("m\\374ller/a.log", null, true)]
+    [InlineData("caf\\351.log", "**/caf*", false)]
+    [InlineData("caf\\351.txt", null, false)]
+    [InlineData("caf\\357\\277\\275.log", null, false)] // U+FFFD itself
+    [Provokes("file.name_invalid")]
+    public void A_matching_name_that_is_not_UTF8_is_reported(string name, string? exclusion, bool isReported)
+    {
+        var root = Directory.CreateTempSubdirectory("weir-glob-").FullName;
+        Run($"install -D /dev/null \"{root}/$(printf '{name}')\"");
+        var excluded = exclusion is null ? null : GlobPattern.Parse($"{root}/{exclusion}");
+
+        var (_, walk) = GlobWalker.Find(GlobPattern.Parse($"{root}/**/*.log"), excluded);
+
+        Assert.Equal(isReported ? ["file.name_invalid"] : [], walk.Unreadable.Values.Select(fault => fault.Code));
+        Run($"rm -r '{root}'");
+
+        static void Run(string script)
+        {
+            using var shell = Process.Start("sh", ["-c", script]);
+            shell.WaitForExit();
+        }
     }
 
     [Theory]

@@ -111,6 +111,9 @@ internal sealed class GlobWalker(GlobPattern? excluded, LogFileSystem fileSystem
         if (FileErrors.IsDeviceError(error)
             || (isNamed && error is not (LibC.ErrorAccess or LibC.ErrorNotFound or LibC.ErrorNotDirectory)))
             Unreadable[path] = FileErrors.ToFault(error, path);
+        // A listing has U+FFFD in the place of invalid bytes, and no file has that name.
+        if (!isNamed && error == LibC.ErrorNotFound && path.Contains('\uFFFD', StringComparison.Ordinal))
+            Unreadable[path] = FileFaults.NameInvalid.Create(path);
         if (error != LibC.ErrorAccess) return;
         var folder = path;
         while (Path.GetDirectoryName(folder) is { } parent && !fileSystem.TryStat(folder, out _, out _))
