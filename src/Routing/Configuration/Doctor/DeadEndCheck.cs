@@ -33,7 +33,7 @@ internal sealed class DeadEndCheck(FleetRole role) : IConfigurationCheck
             findings.Add(Code, body.Header, $"nothing sends to {component.Id}", GetRemedyForUnused(component));
         if (body.Blocks.FirstOrDefault(block => block.Name == "output") is { } output && !Signals.Any(output.Gives))
             findings.Add(Code, output.Header, "output is empty, so this component's data is dropped",
-                "add a consumer: traces = [otelcol.exporter.otlp.NAME.input]");
+                "add a consumer for logs, metrics or traces: logs = [otelcol.exporter.otlp.NAME.input]");
         if (isUnused && Finds(component.Name))
             findings.Add(Code, body.Header, $"the targets of {component.Id} are not used",
                 $"pass them to a source: targets = {component.Id}."

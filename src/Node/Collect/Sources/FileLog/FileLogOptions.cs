@@ -183,7 +183,7 @@ internal sealed record FileLogOptions : IValidated
             if (new OperatorList(Operators, TimeProvider.System).Container is not null && Multiline is not null)
                 problems.Add("multiline", "cannot be combined with the container operator, which reads single lines",
                     "remove it, and add this operator after container: { type = \"recombine\", combine_field = "
-                    + "\"body\", is_first_entry = \"body matches `PATTERN`\" }, or is_last_entry for the last line");
+                    + "\"body\", is_first_entry = `body matches \"PATTERN\"` }, or is_last_entry for the last line");
         }
         catch (OperatorException wrong)
         {
