@@ -50,6 +50,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
     private volatile RunRevision _loaded = new();
     private RunRevision _good = new();
     private long _goodSinceMs; // when the host changed to the text of _good; 0: unknown
+    private long _triedSinceMs; // the same for the revision that is being loaded or tried; 0: none
     private RunRevision? _waiting;
     private (RunRevision Order, CancellationTokenSource Superseded)? _trial;
     private (long Rollout, Fault Fault)? _failure;
@@ -118,7 +119,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
                 Fault = fault is null ? null : FaultMessages.Write(fault),
                 HasDeclined = fault is not null && Refusals.Contains(fault.Kind),
                 HostName = HostName.Full, AwaitsRevision = _wait.AwaitsWriter,
-                HoldsEarlierLines = oldestLine?.ToUnixTimeMilliseconds() < _goodSinceMs,
+                HoldsEarlierLines = oldestLine?.ToUnixTimeMilliseconds() < Math.Max(_goodSinceMs, _triedSinceMs),
             };
         }
     }
@@ -257,6 +258,7 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
 
         var before = node.Trial.ReadTraffic();
         var sinceMs = isChanged ? time.GetUtcNow().ToUnixTimeMilliseconds() : _goodSinceMs;
+        lock (_gate) _triedSinceMs = sinceMs;
         var fault = !hasTrial ? await LoadNextAsync(node, order, cancel) : await node.Trial.RunAsync(
             TimeSpan.FromMilliseconds(order.TrialMs), () => LoadNextAsync(node, order, cancel),
             () => LoadAsync(node, _good, cancel), expectsData, cancel);
@@ -299,7 +301,12 @@ internal sealed class ManagedHost(ManagedSettings settings, HostRevisionFiles fi
         {
             stop.ThrowIfCancellationRequested();
             if (await LoadAsync(node, _good, stop) is { } fault) Fail(_good.Rollout, fault.With("previous", true));
-            lock (_gate) _trial = null;
+            lock (_gate)
+            {
+                _trial = null;
+                _triedSinceMs = 0;
+            }
+
             node.Report();
         }
         finally

@@ -82,6 +82,18 @@ public sealed class HostStartTests : ManagedHostRig
     }
 
     [Fact]
+    public async Task A_host_knows_its_older_lines_during_the_trial_too()
+    {
+        var earlier = Time.GetUtcNow() - TimeSpan.FromSeconds(1);
+        var holdsEarlierLines = false;
+        Loading = () => holdsEarlierLines = Host.Describe(earlier).HoldsEarlierLines;
+
+        await OrderAsync(1);
+
+        Assert.True(holdsEarlierLines);
+    }
+
+    [Fact]
     public async Task A_host_knows_which_lines_are_older_than_its_file_after_a_restart_and_an_unchanged_revision()
     {
         var earlier = Time.GetUtcNow() - TimeSpan.FromSeconds(1);
