@@ -9,6 +9,7 @@ public sealed class PersonalDataTests
     [Theory]
     [InlineData("declined for § of user 4711", "jane.doe+shop@mail.example.co.uk", "<email>")]
     [InlineData("no mailbox <§>: 550", "jürgen@müller.example", "<email>")]
+    [InlineData("unknown user '§'", "o'brien@example.com", "<email>")]
     [InlineData("cannot write to §.", "jane@example.com", "<email>")]
     [InlineData("GET /login?user=§&next=/cart", "jane%40example.com", "<email>")]
     [InlineData("{\"to\":\"§\"}", "jane\\u002Bshop@example.com", "<email>")]

@@ -50,7 +50,7 @@ internal static partial class PersonalDataMask
 
     /// <summary>Also matches the encoded forms in URLs and JSON, and an address that was cut. The user name of a URL
     /// is no address.</summary>
-    [GeneratedRegex(@"(?<![\w.%+-]|://)(?:[\w.%+-]|\\u[0-9a-fA-F]{4}){1,64}(?:@|%40|\\u0040)"
+    [GeneratedRegex(@"(?<![\w.%+-]|://)(?:[\w.%+-]|\b['’]\b|\\u[0-9a-fA-F]{4}){1,64}(?:@|%40|\\u0040)"
         + @"(?:(?:[\w-]{1,63}\.){1,8}\p{L}{2,}\b(?!\.\w)|[\w.-]{0,253}(?=…))")]
     private static partial Regex Address();
 
