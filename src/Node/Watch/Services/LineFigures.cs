@@ -36,10 +36,13 @@ internal static class LineFigures
         if (!hasEarlierLines) return AddPeriod(row, meters);
         var coversAllHosts = stored[0].IsCentral || meters.TrueForAll(part => part.Stored is not null);
         var coveredMs = coversAllHosts ? stored.Min(volume => volume.CoveredMs) : 0;
-        return AddStored(row, stored) with
+        var periodMs = Math.Max(meters.Max(part => (long?)part.MeteredMs) ?? 0, stored.Max(one => one.FirstLineAgeMs));
+        row = AddStored(row, stored) with
         {
             UnknownTrendParts = Math.Min(row.UnknownTrendParts, CountUnknown(coveredMs)),
         };
+        var isEarly = row.BytesPerDay > 0 && periodMs < ServiceLimits.DailyFigureAfter.TotalMilliseconds;
+        return isEarly ? row with { MeasuredBytes = row.BytesPerDay, MeasuredSeconds = periodMs / 1000 } : row;
     }
 
     /// <summary>Replaces the daily volume with what was measured, unless a node has counted for long enough.</summary>

@@ -72,6 +72,20 @@ public sealed class RestartFiguresTests : SearchTrial
         Assert.Equal((9, 0), (Merge(part).MeasuredBytes, Merge(part).LineTrend.Sum()));
     }
 
+    [Theory]
+    [InlineData(9, 9 * 60)]
+    [InlineData(13 * 60, null)]
+    public void Stored_lines_of_a_short_period_are_shown_with_that_period(int minutes, int? seconds)
+    {
+        var part = new ServicePart
+        {
+            Name = "backup", IsRead = true, MeteredMs = 60_000, LinesPerMinute = 1, BytesPerDay = 9, LastLineAgeMs = 5,
+            Stored = new() { Bytes = 100, FirstLineAgeMs = minutes * 60_000, Lines = { 1 } },
+        };
+
+        Assert.Equal(seconds, (int?)Merge(part).MeasuredSeconds);
+    }
+
     private static ServiceRow Merge(params ServicePart[] parts) => Assert.Single(ServiceRows.Merge(
         parts.Select((part, i) => new NodeServices($"node-{i}", new() { Services = { part } })),
         [], showsDetails: false));
