@@ -30,16 +30,9 @@ public sealed class ExactActionTests : StoreTrial
         await Expect(Button("End silence")).ToHaveCountAsync(1);
         await Button("Silence").Last.ClickAsync();
         await Expect(Button("End silence")).ToHaveCountAsync(2);
-        await Page.RouteAsync("**/api/v1/overview", async route =>
-        {
-            // Only a healthy headline names what is silenced, and the webhook still fails.
-            var text = await (await route.FetchAsync()).TextAsync();
-            await route.FulfillAsync(new() { Body = text.Replace("\"warning\"", "\"ok\"", StringComparison.Ordinal) });
-        });
         await OpenAsync("flow");
         await Expect(Page.Locator(".judgement")).ToContainTextAsync("Silenced: CartSlow, PaymentRefused.");
         await Expect(Page.Locator(".judgement")).Not.ToContainTextAsync("No firing alerts");
-        await Page.UnrouteAllAsync(new() { Behavior = Microsoft.Playwright.UnrouteBehavior.IgnoreErrors });
     }
 
     [Fact]

@@ -105,7 +105,8 @@ public sealed class PlayedFleetTests : PlayedNode
     public async Task Dead_letters_have_one_card_for_each_cause_and_are_all_sent_again()
     {
         var old = Enumerable.Range(1, 999).Select(id => DescribeLetter(
-            id, "too_old", $"entry for stream '{{app='{(char)('a' + id % 26)}'}}' has timestamp too old: {id}"));
+            id, "too_old", (id % 2 == 0 ? $"{id} errors like: " : "")
+                + $"entry for stream '{{app='{(char)('a' + id % 26)}'}}' has timestamp too old: {id}"));
         Answers["deadletters"] = $"[{string.Join(',', old)},{DescribeLetter(1000, "too_long", "too long")}]";
         Answers["deadletters?limit=1000&after=1000"] = $"[{DescribeLetter(1001, "too_long", "too long")}]";
         Answers["deadletters/1"] = $$"""{"entries":[{"line":"{{new string('x', 900)}}","stream":"{}"}]}""";

@@ -15,7 +15,8 @@ async function read(path, options) {
 }
 
 /** The endpoint's message, without the stream, the times and the counts that differ from one push to the next. */
-const causeOf = ({ detail }) => detail.split('\n')[0].replace(/\{.*\}|\{.*/, '').replace(/\d+/g, '0');
+const causeOf = ({ detail }) =>
+  detail.split('\n')[0].replace(/^\d+ errors like: /, '').replace(/\{.*\}|\{.*/, '').replace(/\d+/g, '0');
 
 /** Letters that were refused for one reason, of one endpoint and tenant. */
 function groupsOf(letters) {

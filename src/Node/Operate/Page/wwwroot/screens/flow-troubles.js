@@ -35,12 +35,14 @@ const isStopped = service => !service.trouble && !service.is_finished_run && !se
   && (['exited', 'paused', 'inactive'].includes(service.state) || service.wanted_replicas === 0);
 
 /**
- * Names the troubles that remain under a green headline, and the services that were stopped on purpose.
+ * Names the troubles that the headline leaves out, and the services that were stopped on purpose.
  * @param {Service[]} services
  * @param {Alert[]} alerts
  */
 export function describeExcused(services, alerts) {
-  const silenced = services.filter(service => service.trouble && !service.is_trouble_inherited);
+  const silenced = services.filter(service => service.trouble && !service.is_trouble_inherited)
+    .filter(service => service.is_trouble_silenced
+      || alerts.some(alert => alert.state === 'silenced' && hasAlert(service, alert)));
   const others = alerts.filter(alert =>
     alert.state === 'silenced' && !silenced.some(service => hasAlert(service, alert)));
   return [

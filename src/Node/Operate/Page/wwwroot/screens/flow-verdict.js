@@ -13,7 +13,7 @@ import { describePlatforms, idOfService, notBack } from './services-table.js';
  * @typedef {{ data: any, failure: import('../api.js').Refusal | null }} Answer
  * @typedef {{ name: string, tenant: string, count: number, kinds: Kind[] }} Service `kinds` has the current first
  * @typedef {{ alerts: Alert[], findings: Alert[], failing: Service[], others: Service[], doubts: string[],
- *   troubled: import('./services-table.js').Service[], checked: string, running: string,
+ *   troubled: import('./services-table.js').Service[], checked: string, excused: string, running: string,
  *   isLoading: boolean, prefixOf: ReturnType<typeof createPrefixes> }} Symptoms
  *   `doubts` says what did not answer, and `troubled` has the services whose trouble has no alert
  */
@@ -223,10 +223,8 @@ export function useSymptoms(problems, listing) {
     others: services.filter(service => !failing.includes(service)),
     running: describeRunning(listing.data),
     doubts: listDoubts(alerts, errors, listing),
-    checked: [
-      describeChecked(alerts.data, errors.data), describeExcused(listed, alerts.data?.alerts ?? []),
-      describePlatforms(listing.data),
-    ].filter(Boolean).join(' '),
+    checked: [describeChecked(alerts.data, errors.data), describePlatforms(listing.data)].filter(Boolean).join(' '),
+    excused: describeExcused(listed, alerts.data?.alerts ?? []),
     isLoading: [alerts, errors, listing].some(({ data, failure }) => !data && !failure),
   };
 }

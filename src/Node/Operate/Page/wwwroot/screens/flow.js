@@ -108,12 +108,13 @@ export function Flow() {
   const symptoms = useSymptoms(overview?.problems ?? [], services);
   if (!overview && !cluster) return html`<${Waiting} failure=${failure} />`;
   const { level, sentence, detail, checked } = judge({ data: overview, failure }, symptoms);
+  const why = [checked, symptoms.excused].filter(Boolean).join(' ');
   // The symptoms need a parent of their own: Preact reorders the siblings of a fragment that loses its last child.
   return html`
     <header class=${`judgement ${level}`}>
       <h1 tabindex="-1" aria-busy=${level === 'unknown' || undefined}>${sentence}</h1>
       ${detail && html`<p>${detail}</p>`}
-      ${checked && html`<p class="why">${checked}</p>`}
+      ${why && html`<p class="why">${why}</p>`}
     </header>
     <${Failure} failure=${failure ?? (symptoms.doubts.length > 0 && { message: symptoms.doubts.join('\n') })} />
     ${overview && html`<${Problems} overview=${overview} lanes=${cluster?.lanes ?? []} refresh=${() => {

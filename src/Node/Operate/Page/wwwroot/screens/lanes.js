@@ -117,7 +117,8 @@ export function Lanes({ path: [wanted] }) {
     lane.endpoint, endpointOf(lane), tenantOf(lane) && `tenant ${tenantOf(lane)}`, lane.destination, nodeOf(lane),
     lane.state, stateOf(lane, blocking)[1], lane.last_error,
   ].join(' ').toLowerCase();
-  const found = lanes.filter(lane => (wanted ? lane.id === wanted : textOf(lane).includes(search.toLowerCase())));
+  const words = search.toLowerCase().split(' ');
+  const found = lanes.filter(lane => (wanted ? lane.id === wanted : words.every(word => textOf(lane).includes(word))));
   const columns = [
     ['Destination', lane => html`
       <b>${endpointOf(lane)}</b>
