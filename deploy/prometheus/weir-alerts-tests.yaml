@@ -111,6 +111,25 @@ tests:
               runbook: docs/runbook.md#weirdeliverylate
   - interval: 1m
     input_series:
+      - series: 'weir_fleet_problems{code="rejected.too_old", severity="critical", instance="writer-1", job="weir"}'
+        values: '0x10 1x10'
+      - series: 'weir_fleet_problems{code="rejected.too_old", severity="critical", instance="writer-2", job="weir"}'
+        values: '0x10 1x10'
+      - series: 'weir_fleet_problems{code="rejected.retrying", severity="warning", instance="writer-1", job="weir"}'
+        values: '1x20'
+      - series: 'weir_fleet_problems{code="fleet.host_missing", severity="critical", instance="writer-1", job="weir"}'
+        values: '1x20'
+    alert_rule_test:
+      - {eval_time: 10m, alertname: WeirFleetUndelivered}
+      - eval_time: 15m
+        alertname: WeirFleetUndelivered
+        exp_alerts:
+          - exp_labels: {code: 'rejected.too_old', job: 'weir', severity: 'warning'}
+            exp_annotations:
+              summary: 'The fleet has data that is rejected, lost or without an endpoint: rejected.too_old'
+              runbook: docs/runbook.md#weirfleetundelivered
+  - interval: 1m
+    input_series:
       - series: 'weir_lane_orphaned_fragments{instance="web-1", job="weir"}'
         values: '0x10 3x20'
     alert_rule_test:

@@ -101,6 +101,18 @@ groups:
           summary: '{{ $labels.endpoint }} permanently rejected {{ $value }} entries in the last 5 minutes'
           runbook: docs/runbook.md#weirentriesrefused
 
+      - alert: WeirFleetUndelivered
+        # The rules above need the metrics of each host. This one needs only those of a writer.
+        expr: |
+          max by (job, code) (
+            weir_fleet_problems{code=~"(rejected|loss)[.].+|lane[.]orphaned", code!="rejected.retrying"}
+          ) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The fleet has data that is rejected, lost or without an endpoint: {{ $labels.code }}'
+          runbook: docs/runbook.md#weirfleetundelivered
+
       - alert: WeirComponentUnhealthy
         expr: |
           weir_component_health{state=~"unhealthy|blocked"} == 1
