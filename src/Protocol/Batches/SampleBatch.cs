@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using Weir.Protocol.Collections;
 
 namespace Weir.Protocol.Batches;
 
@@ -145,8 +146,8 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
         if (_samples.Length == 0) return;
         _samples.AsSpan(0, _count).Clear();
         ArrayPool<Sample>.Shared.Return(_samples);
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
-        if (_metadata.Length > 0) ArrayPool<byte>.Shared.Return(_metadata);
+        if (_bytes.Length > 0) BufferPool.Return(_bytes);
+        if (_metadata.Length > 0) BufferPool.Return(_metadata);
         _samples = [];
         _bytes = _metadata = [];
         _used = _metadataUsed = _count = 0;
@@ -165,9 +166,9 @@ public sealed class SampleBatch(int samples = 1024) : IBatch<SampleBatch>
     private static void Grow(ref byte[] arena, int used, int bytes)
     {
         if (arena.Length - used >= bytes) return;
-        var grown = ArrayPool<byte>.Shared.Rent(Math.Max(arena.Length * 2, used + bytes));
+        var grown = BufferPool.Rent(Math.Max(arena.Length * 2, used + bytes));
         arena.AsSpan(0, used).CopyTo(grown);
-        if (arena.Length > 0) ArrayPool<byte>.Shared.Return(arena);
+        if (arena.Length > 0) BufferPool.Return(arena);
         arena = grown;
     }
 }

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Weir.Protocol.Collections;
 
 namespace Weir.Protocol.Docker;
 
@@ -91,9 +91,9 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         {
             var kept = _end - _start;
             var target = _buffer;
-            if (target.Length - kept < bytes) target = ArrayPool<byte>.Shared.Rent(Math.Max(2 * kept, kept + bytes));
+            if (target.Length - kept < bytes) target = BufferPool.Rent(Math.Max(2 * kept, kept + bytes));
             _buffer.AsSpan(_start, kept).CopyTo(target);
-            if (!ReferenceEquals(target, _buffer) && _buffer.Length > 0) ArrayPool<byte>.Shared.Return(_buffer);
+            if (!ReferenceEquals(target, _buffer) && _buffer.Length > 0) BufferPool.Return(_buffer);
             _buffer = target;
             _start = 0;
             _end = kept;
@@ -152,9 +152,9 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
         var kept = _end - _start;
         if (kept >= _buffer.Length / 4) return;
 
-        var smaller = ArrayPool<byte>.Shared.Rent(kept);
+        var smaller = BufferPool.Rent(kept);
         _buffer.AsSpan(_start, kept).CopyTo(smaller);
-        ArrayPool<byte>.Shared.Return(_buffer);
+        BufferPool.Return(_buffer);
         (_buffer, _start, _end) = (smaller, 0, kept);
     }
 
@@ -169,7 +169,7 @@ public sealed class DockerLogReader(bool isTerminal, int lineBytesMax) : IDispos
 
     public void Dispose()
     {
-        if (_buffer.Length > 0) ArrayPool<byte>.Shared.Return(_buffer);
+        if (_buffer.Length > 0) BufferPool.Return(_buffer);
         _buffer = [];
         _start = _end = 0;
         foreach (var partial in _partials) partial.Dispose();

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Weir.Protocol.Collections;
 
 namespace Weir.Protocol.Docker;
 
@@ -34,9 +34,9 @@ internal sealed class PartialLine : IDisposable
         _lastPiece = piece.Content.Length;
         if (_bytes.Length - Length < content.Length)
         {
-            var grown = ArrayPool<byte>.Shared.Rent(Math.Max(2 * _bytes.Length, Length + content.Length));
+            var grown = BufferPool.Rent(Math.Max(2 * _bytes.Length, Length + content.Length));
             _bytes.AsSpan(0, Length).CopyTo(grown);
-            if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+            if (_bytes.Length > 0) BufferPool.Return(_bytes);
             _bytes = grown;
         }
 
@@ -62,7 +62,7 @@ internal sealed class PartialLine : IDisposable
 
     public void Dispose()
     {
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+        if (_bytes.Length > 0) BufferPool.Return(_bytes);
         _bytes = [];
         Length = 0;
     }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Otlp;
@@ -116,9 +117,9 @@ public sealed class OtlpJson
     private static void WriteText(ref Utf8JsonReader reader, int field, FieldBuffer buffer)
     {
         var length = reader.HasValueSequence ? (int)reader.ValueSequence.Length : reader.ValueSpan.Length;
-        var text = ArrayPool<byte>.Shared.Rent(length);
+        var text = BufferPool.Rent(length);
         buffer.Bytes(field, text.AsSpan(0, reader.CopyString(text)));
-        ArrayPool<byte>.Shared.Return(text);
+        BufferPool.Return(text);
     }
 
     private static bool TryWriteId(string text, int field, FieldBuffer buffer)

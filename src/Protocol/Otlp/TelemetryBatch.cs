@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics;
 using System.Net;
 using Weir.Protocol.Batches;
@@ -96,7 +95,7 @@ public sealed class TelemetryBatch : IBatch<TelemetryBatch>
         var bytes = _bytes;
         if (!BufferPool.IsPooled(bytes))
         {
-            bytes = ArrayPool<byte>.Shared.Rent(_length);
+            bytes = BufferPool.Rent(_length);
             _bytes.AsSpan(0, _length).CopyTo(bytes);
         }
 

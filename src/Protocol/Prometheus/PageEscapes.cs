@@ -1,4 +1,4 @@
-using System.Buffers;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Protocol.Prometheus;
@@ -17,9 +17,9 @@ internal static class PageEscapes
             return;
         }
 
-        var plain = ArrayPool<byte>.Shared.Rent(escaped.Length);
+        var plain = BufferPool.Rent(escaped.Length);
         message.Bytes(field, plain.AsSpan(0, Remove(escaped, plain, hasQuotes)));
-        ArrayPool<byte>.Shared.Return(plain);
+        BufferPool.Return(plain);
     }
 
     /// <returns>Bytes written.</returns>

@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using Weir.Node.OperatingSystem.Linux;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Time;
 
 namespace Weir.Node.Collect.Sources;
@@ -73,7 +73,7 @@ internal sealed class DatagramReceiver(ListenSocket lease, ListenerProgress prog
         entries[0] = new PollEntry { Descriptor = opened, Wanted = LibC.PollIn };
         entries[1] = new PollEntry { Descriptor = descriptor, Wanted = LibC.PollIn };
         var sender = new SocketAddress(_socket.AddressFamily);
-        var buffer = ArrayPool<byte>.Shared.Rent(DatagramBytesMax);
+        var buffer = BufferPool.Rent(DatagramBytesMax);
         try
         {
             do
@@ -85,7 +85,7 @@ internal sealed class DatagramReceiver(ListenSocket lease, ListenerProgress prog
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool.Return(buffer);
         }
     }
 

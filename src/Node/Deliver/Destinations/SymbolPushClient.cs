@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Prometheus;
 using Weir.Protocol.Protobuf;
 using Weir.Protocol.Snappy;
@@ -56,7 +57,7 @@ public sealed class SymbolPushClient(IPushClient next) : IPushClient
             foreach (var piece in body) joined.Write(piece.Span);
             fault = "a damaged block";
             if (!SnappyDecoder.TryGetUncompressedLength(joined.WrittenSpan, out var length)) return default;
-            var plain = ArrayPool<byte>.Shared.Rent(length);
+            var plain = BufferPool.Rent(length);
             try
             {
                 if (!SnappyDecoder.TryDecompress(joined.WrittenSpan, plain, out _)
@@ -64,7 +65,7 @@ public sealed class SymbolPushClient(IPushClient next) : IPushClient
             }
             finally
             {
-                ArrayPool<byte>.Shared.Return(plain);
+                BufferPool.Return(plain);
             }
 
             var needed = SnappyEncoder.MaxCompressedLength(_request.Written.Length);

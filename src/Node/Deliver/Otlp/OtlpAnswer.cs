@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.IO.Compression;
 using Weir.Node.Deliver.Destinations;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Delivery.Pushing;
 using Weir.Routing.Foundation.Ports;
@@ -41,7 +41,7 @@ internal static class OtlpAnswer
             ? new GZipStream(new MemoryStream(packed), CompressionMode.Decompress)
             : new ZLibStream(new MemoryStream(packed), CompressionMode.Decompress);
         // pooled, because grpc-go compresses every response
-        var message = ArrayPool<byte>.Shared.Rent(PushExchange.AnswerBytesMax);
+        var message = BufferPool.Rent(PushExchange.AnswerBytesMax);
         try
         {
             return message[..stream.ReadAtLeast(message, message.Length, throwOnEndOfStream: false)];
@@ -52,7 +52,7 @@ internal static class OtlpAnswer
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(message);
+            BufferPool.Return(message);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Compression;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Destinations;
@@ -34,11 +35,11 @@ internal static class OtlpBody
         var block = pieces.Count == 1 ? pieces[0] : Join(pieces);
         if (!SnappyDecoder.TryGetUncompressedLength(block.Span, out var length)) return null;
         var head = isFramed ? GrpcFrame.HeaderBytes : 0;
-        var request = ArrayPool<byte>.Shared.Rent(head + length);
+        var request = BufferPool.Rent(head + length);
         if (SnappyDecoder.TryDecompress(block.Span, request.AsSpan(head), out _))
             return Pack(new ArraySegment<byte>(request, 0, head + length), compression, isFramed);
 
-        ArrayPool<byte>.Shared.Return(request);
+        BufferPool.Return(request);
         return null;
     }
 
@@ -51,7 +52,7 @@ internal static class OtlpBody
     {
         var at = isFramed ? GrpcFrame.HeaderBytes : 0;
         var length = at + request.Sum(piece => piece.Length);
-        var joined = ArrayPool<byte>.Shared.Rent(length);
+        var joined = BufferPool.Rent(length);
         foreach (var piece in request)
         {
             piece.Span.CopyTo(joined.AsSpan(at));
@@ -71,7 +72,7 @@ internal static class OtlpBody
         if (encoding.Length > 0)
         {
             packed = Compress(request[head..], encoding, head);
-            ArrayPool<byte>.Shared.Return(request.Array!);
+            BufferPool.Return(request.Array!);
         }
 
         if (isFramed) new GrpcFrame(encoding.Length > 0, (uint)(packed.Count - head)).Write(packed);
@@ -81,7 +82,7 @@ internal static class OtlpBody
     private static ArraySegment<byte> Compress(ArraySegment<byte> request, string encoding, int head)
     {
         // Incompressible data grows by at most an eighth, when each byte takes nine bits.
-        var packed = ArrayPool<byte>.Shared.Rent(head + request.Count + request.Count / 8 + HeaderBytesMax);
+        var packed = BufferPool.Rent(head + request.Count + request.Count / 8 + HeaderBytesMax);
         var target = new MemoryStream(packed) { Position = head };
         using (var stream = Open(target, encoding)) stream.Write(request);
         // For empty input, .NET's compressor writes no bytes, which Go servers cannot decompress. Write a valid empty

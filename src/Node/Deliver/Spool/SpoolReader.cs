@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
 using Weir.Node.OperatingSystem.Linux;
 using Weir.Node.OperatingSystem.Sqlite;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Fragments;
 using Weir.Routing.Delivery.Backlogs;
 using Weir.Routing.Delivery.Fragments;
@@ -294,7 +294,7 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         fragment = null!;
         // Use pooled memory: a recovered endpoint is sent data as fast as the disk reads it, which would create garbage
         // at the same rate.
-        var rented = ArrayPool<byte>.Shared.Rent(length);
+        var rented = BufferPool.Rent(length);
         var isTaken = false;
         try
         {
@@ -315,7 +315,7 @@ internal sealed class SpoolReader(SqliteDatabase database, SegmentStore segments
         }
         finally
         {
-            if (!isTaken) ArrayPool<byte>.Shared.Return(rented);
+            if (!isTaken) BufferPool.Return(rented);
         }
     }
 

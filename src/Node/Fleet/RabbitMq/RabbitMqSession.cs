@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Events;
+using Weir.Protocol.Collections;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Ports;
 
@@ -103,7 +103,7 @@ internal sealed class RabbitMqSession : IBrokerSession
         if (message.Queue != _notes) Interlocked.Decrement(ref _inHand);
         // The pooled buffer is returned only on acknowledgement, because after a lost session a writer may still be
         // sending its contents.
-        if (MemoryMarshal.TryGetArray(message.Body, out var body)) ArrayPool<byte>.Shared.Return(body.Array!);
+        if (MemoryMarshal.TryGetArray(message.Body, out var body)) BufferPool.Return(body.Array!);
     }
 
     public async ValueTask<QueueDepth> InspectAsync(string queue, CancellationToken cancel)
@@ -273,7 +273,7 @@ internal sealed class RabbitMqSession : IBrokerSession
         _events.Consumed(isRedelivered);
         _acknowledgements.Delivered(tag);
         _unread.AddOrUpdate(consumer.Queue, 1, static (_, unread) => unread + 1);
-        var rented = ArrayPool<byte>.Shared.Rent(body.Length);
+        var rented = BufferPool.Rent(body.Length);
         body.CopyTo(rented);
         _delivered.Writer.TryWrite(
             new BrokerMessage(consumer.Queue, tag, rented.AsMemory(0, body.Length), isRedelivered));

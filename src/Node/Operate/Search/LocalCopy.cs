@@ -1,10 +1,10 @@
-using System.Buffers;
 using System.Text;
 using System.Threading.Channels;
 using Weir.Node.Deliver.Store;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
 using Weir.Routing.Delivery;
@@ -117,7 +117,7 @@ internal sealed class LocalCopy : IAsyncDisposable
             return;
         }
 
-        var rented = ArrayPool<byte>.Shared.Rent(fragment.Body.Length);
+        var rented = BufferPool.Rent(fragment.Body.Length);
         fragment.Body.CopyTo(rented);
         Interlocked.Add(ref _waitingBytes, rented.Length);
         _waiting.Writer.TryWrite(new Piece(fragment.Key, fragment.Facts, new(rented, 0, fragment.Body.Length))
@@ -142,7 +142,7 @@ internal sealed class LocalCopy : IAsyncDisposable
                 {
                     if (!isHandled) CountLeftOut("store_failed", piece.Key, piece.Facts);
                     Interlocked.Add(ref _waitingBytes, -rented.Length);
-                    ArrayPool<byte>.Shared.Return(rented);
+                    BufferPool.Return(rented);
                 }
             }
         }

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Weir.Protocol.Collections;
 
 namespace Weir.Node.OperatingSystem.Http;
 
@@ -37,7 +37,7 @@ internal sealed class WatchedFiles
     private static byte[]? Read(string path, byte[]? known)
     {
         // The buffer is rented, because a CA bundle has 200 KiB, and this runs for every request.
-        var buffer = ArrayPool<byte>.Shared.Rent((known?.Length ?? 0) + 1);
+        var buffer = BufferPool.Rent((known?.Length ?? 0) + 1);
         try
         {
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0);
@@ -51,7 +51,7 @@ internal sealed class WatchedFiles
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool.Return(buffer);
         }
     }
 }

@@ -1,6 +1,6 @@
-using System.Buffers;
 using Weir.Node.Operate.Search;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Node.Watch.HostChecks;
@@ -40,7 +40,7 @@ internal sealed class RecentFragments
         {
             if (!_isEnabled || fragment.Body.Length > BytesMax || !LogFragments.HasLines(fragment.Key.Destination))
                 return;
-            var rented = ArrayPool<byte>.Shared.Rent(fragment.Body.Length);
+            var rented = BufferPool.Rent(fragment.Body.Length);
             fragment.Body.CopyTo(rented);
             _pieces.Enqueue(new Piece(fragment.Key.Destination, fragment.Facts, rented, fragment.Body.Length));
             _bytes += rented.Length;
@@ -67,7 +67,7 @@ internal sealed class RecentFragments
     {
         var body = _pieces.Dequeue().Body;
         _bytes -= body.Length;
-        ArrayPool<byte>.Shared.Return(body);
+        BufferPool.Return(body);
     }
 
     private sealed record Piece(string Destination, FragmentFacts Facts, byte[] Body, int Length);

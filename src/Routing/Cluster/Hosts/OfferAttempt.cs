@@ -1,6 +1,6 @@
-using System.Buffers;
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Collections;
 using Weir.Routing.Cluster.Calls;
 
 namespace Weir.Routing.Cluster.Hosts;
@@ -113,7 +113,7 @@ internal sealed class OfferAttempt(
 
     private async Task SendSegmentAsync(int bytes)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(Math.Min(bytes, OfferLimits.ChunkBytesMax));
+        var buffer = BufferPool.Rent(Math.Min(bytes, OfferLimits.ChunkBytesMax));
         while (bytes > 0)
         {
             var chunk = buffer.AsMemory(0, Math.Min(bytes, OfferLimits.ChunkBytesMax));
@@ -126,7 +126,7 @@ internal sealed class OfferAttempt(
             });
         }
 
-        ArrayPool<byte>.Shared.Return(buffer); // not in a finally: a failed send may still read the buffer
+        BufferPool.Return(buffer); // not in a finally: a failed send may still read the buffer
     }
 
     /// <summary>Fills a chunk with the next bytes of the offer. Small fragments share a chunk, and large ones are

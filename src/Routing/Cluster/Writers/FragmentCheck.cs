@@ -1,4 +1,4 @@
-using System.Buffers;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Pushing.Bodies;
@@ -16,7 +16,7 @@ internal static class FragmentCheck
     {
         var facts = fragment.Facts;
         if (!PushBody.IsWhole(fragment)) return "its length does not match the declared length";
-        var buffer = ArrayPool<byte>.Shared.Rent(facts.UncompressedLength + SnappyProbe.Bytes);
+        var buffer = BufferPool.Rent(facts.UncompressedLength + SnappyProbe.Bytes);
         try
         {
             var request = buffer.AsSpan(0, facts.UncompressedLength);
@@ -30,7 +30,7 @@ internal static class FragmentCheck
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool.Return(buffer);
         }
     }
 }

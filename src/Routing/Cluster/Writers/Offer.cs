@@ -1,6 +1,6 @@
-using System.Buffers;
 using Weir.Protocol.Checksums;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Collections;
 using Weir.Routing.Cluster.Calls;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
@@ -32,7 +32,7 @@ internal sealed class Offer
     {
         (Host, Proposal, Room, _time) = (host, proposal, room, time);
         (Bytes, RequestBytes) = (BytesOf(proposal), RequestBytesOf(proposal));
-        _buffer = ArrayPool<byte>.Shared.Rent(Bytes);
+        _buffer = BufferPool.Rent(Bytes);
         _outcomes = new string?[proposal.Fragments.Count];
         var key = new FragmentKey(proposal.Destination, proposal.Tenant, proposal.Partition);
         var (fragments, offset) = (new List<Fragment>(proposal.Fragments.Count), 0);
@@ -195,7 +195,7 @@ internal sealed class Offer
         lock (_memory)
         {
             if (_buffer is null) return;
-            ArrayPool<byte>.Shared.Return(_buffer);
+            BufferPool.Return(_buffer);
             _buffer = null;
             // Drop the fragments: they refer to the buffer, and Akka.Streams keeps the last offer reachable.
             Fragments = [];

@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Protobuf;
 using Weir.Routing.Configuration.Binding;
@@ -43,19 +43,19 @@ internal sealed class RecordRouter(BackendRing ring, RoutingKey routingKey)
 
         var parts = new List<(int, TelemetryBatch)>();
         var wanted = new bool[owners.Count];
-        var scratch = ArrayPool<byte>.Shared.Rent(request.Length);
+        var scratch = BufferPool.Rent(request.Length);
         foreach (var backend in owners.Distinct())
         {
             for (var i = 0; i < wanted.Length; i++) wanted[i] = owners[i] == backend;
             var part = scratch.AsSpan(0, ExportRequestSlice.Write(request, wanted, scratch));
             ExportRequest.TryInspect(signal, part, out var facts, out _);
             if (facts.Items == 0) continue; // the part has only metrics without data points
-            var bytes = ArrayPool<byte>.Shared.Rent(part.Length);
+            var bytes = BufferPool.Rent(part.Length);
             part.CopyTo(bytes);
             parts.Add((backend, new TelemetryBatch(signal, bytes, part.Length, facts)));
         }
 
-        ArrayPool<byte>.Shared.Return(scratch);
+        BufferPool.Return(scratch);
         return parts;
     }
 

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Snappy;
 
 namespace Weir.Routing.Delivery.Fragments;
@@ -55,14 +55,14 @@ internal sealed class CompressedPieces
 
     public void Clear()
     {
-        foreach (var piece in _pieces) ArrayPool<byte>.Shared.Return(piece.Array!);
+        foreach (var piece in _pieces) BufferPool.Return(piece.Array!);
         _pieces.Clear();
         UncompressedBytes = 0;
     }
 
     private ArraySegment<byte> Join()
     {
-        var block = ArrayPool<byte>.Shared.Rent(SnappyJoiner.PreambleBytesMax + _pieces.Sum(piece => piece.Count));
+        var block = BufferPool.Rent(SnappyJoiner.PreambleBytesMax + _pieces.Sum(piece => piece.Count));
         var length = SnappyJoiner.WritePreamble(block, (uint)UncompressedBytes);
         foreach (var piece in _pieces)
         {

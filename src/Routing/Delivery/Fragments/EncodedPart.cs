@@ -1,5 +1,5 @@
-using System.Buffers;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Routing.Foundation.Ports;
 
 namespace Weir.Routing.Delivery.Fragments;
@@ -37,9 +37,9 @@ internal sealed class EncodedPart(byte[] bytes, FragmentFacts facts) : IBatch
         var used = BytesUsed;
         if (_bytes.Length - used < field.Length)
         {
-            var grown = ArrayPool<byte>.Shared.Rent(Math.Max(_bytes.Length * 2, used + field.Length));
+            var grown = BufferPool.Rent(Math.Max(_bytes.Length * 2, used + field.Length));
             Bytes.CopyTo(grown);
-            ArrayPool<byte>.Shared.Return(_bytes);
+            BufferPool.Return(_bytes);
             _bytes = grown;
         }
 
@@ -57,7 +57,7 @@ internal sealed class EncodedPart(byte[] bytes, FragmentFacts facts) : IBatch
 
     public void Dispose()
     {
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(Detach());
+        if (_bytes.Length > 0) BufferPool.Return(Detach());
         Checkpoint?.Release();
         Checkpoint = null;
     }

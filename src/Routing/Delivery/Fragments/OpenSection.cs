@@ -1,5 +1,5 @@
-using System.Buffers;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Loki;
 using Weir.Routing.Foundation.Ports;
 
@@ -169,7 +169,7 @@ internal sealed class OpenSection
     private void Reserve(int bytes)
     {
         if (_buffer.Length - Buffered >= bytes) return;
-        var grown = ArrayPool<byte>.Shared.Rent(Math.Max(Buffered + bytes, BufferBytesMin));
+        var grown = BufferPool.Rent(Math.Max(Buffered + bytes, BufferBytesMin));
         _buffer.AsSpan(0, Buffered).CopyTo(grown);
         ReturnBuffer();
         _buffer = grown;
@@ -177,7 +177,7 @@ internal sealed class OpenSection
 
     private void ReturnBuffer()
     {
-        if (_buffer.Length > 0) ArrayPool<byte>.Shared.Return(_buffer);
+        if (_buffer.Length > 0) BufferPool.Return(_buffer);
         _buffer = [];
     }
 }

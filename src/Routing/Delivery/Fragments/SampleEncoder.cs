@@ -1,5 +1,5 @@
-using System.Buffers;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Prometheus;
 using Weir.Protocol.Protobuf;
 using Weir.Protocol.Time;
@@ -126,9 +126,9 @@ internal static class SampleEncoder
     private static void Reserve(ref byte[] buffer, int used, int bytes)
     {
         if (buffer.Length - used >= bytes) return;
-        var grown = ArrayPool<byte>.Shared.Rent(Math.Max(Math.Max(buffer.Length * 2, used + bytes), BufferBytesMin));
+        var grown = BufferPool.Rent(Math.Max(Math.Max(buffer.Length * 2, used + bytes), BufferBytesMin));
         buffer.AsSpan(0, used).CopyTo(grown);
-        if (buffer.Length > 0) ArrayPool<byte>.Shared.Return(buffer);
+        if (buffer.Length > 0) BufferPool.Return(buffer);
         buffer = grown;
     }
 }

@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Collections.Concurrent;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Snappy;
 
 namespace Weir.Routing.Delivery.Fragments;
@@ -15,11 +15,11 @@ internal sealed class SnappyEncoders
     public ArraySegment<byte> Compress(ReadOnlySpan<byte> source, bool isLongMatched = false)
     {
         if (!_idle.TryTake(out var encoder)) encoder = new SnappyEncoder();
-        var scratch = ArrayPool<byte>.Shared.Rent(SnappyEncoder.MaxCompressedLength(source.Length));
+        var scratch = BufferPool.Rent(SnappyEncoder.MaxCompressedLength(source.Length));
         var length = encoder.Compress(source, scratch, isLongMatched);
-        var block = ArrayPool<byte>.Shared.Rent(length);
+        var block = BufferPool.Rent(length);
         scratch.AsSpan(0, length).CopyTo(block);
-        ArrayPool<byte>.Shared.Return(scratch);
+        BufferPool.Return(scratch);
         _idle.Add(encoder);
         return new ArraySegment<byte>(block, 0, length);
     }
@@ -29,7 +29,7 @@ internal sealed class SnappyEncoders
     {
         var block = Compress(source);
         var copy = block.ToArray();
-        ArrayPool<byte>.Shared.Return(block.Array!);
+        BufferPool.Return(block.Array!);
         return copy;
     }
 }

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Fragments;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Snappy;
@@ -141,11 +141,11 @@ internal sealed class LaneMover(
         // A damaged fragment is not split. The first backend's writer turns it into a dead letter.
         if (!PushBody.IsWhole(fragment)) return [(0, fragment)];
         var signal = OtlpSignals.Of(FragmentKinds.Of(fragment.Key.Destination));
-        var rented = ArrayPool<byte>.Shared.Rent(fragment.Facts.UncompressedLength);
+        var rented = BufferPool.Rent(fragment.Facts.UncompressedLength);
         var request = rented.AsSpan(0, fragment.Facts.UncompressedLength);
         var parts = SnappyDecoder.TryDecompress(fragment.Body.Span, request, out _)
             && ExportRequest.TryInspect(signal, request, out _, out _) ? current.Router!.Split(signal, request) : null;
-        ArrayPool<byte>.Shared.Return(rented);
+        BufferPool.Return(rented);
         return parts?.ConvertAll(one => (one.Backend, Seal(one.Part, fragment))) ?? [(0, fragment)];
     }
 

@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Weir.Protocol.Collections;
 
 namespace Weir.Routing.Expressions.Entries;
 
@@ -43,7 +43,7 @@ internal ref struct PlainText
         var isPrefixed = second > 0 ? new LinePrefix(secondLine).IsFound || new LinePrefix(entry).Request != 0
             : entry is [(byte)'<', ..] && entry[(entry.IndexOf((byte)'>') + 1)..].StartsWith("1 "u8);
         if (!isPrefixed) return new PlainText { Bytes = entry };
-        var rented = ArrayPool<byte>.Shared.Rent(entry.Length + 1);
+        var rented = BufferPool.Rent(entry.Length + 1);
         var written = 0;
         foreach (var range in entry.Split((byte)'\n'))
         {
@@ -63,7 +63,7 @@ internal ref struct PlainText
 
     public readonly void Dispose()
     {
-        if (_rented is not null) ArrayPool<byte>.Shared.Return(_rented);
+        if (_rented is not null) BufferPool.Return(_rented);
     }
 
     private static int IndexOfEscape(ReadOnlySpan<byte> text) => text.IndexOfAny(Escape, (byte)'\\', (byte)'#');
@@ -82,7 +82,7 @@ internal ref struct PlainText
                 continue;
             }
 
-            rented ??= ArrayPool<byte>.Shared.Rent(line.Length); // no replacement is longer than its escape
+            rented ??= BufferPool.Rent(line.Length); // no replacement is longer than its escape
             line[copied..at].CopyTo(rented.AsSpan(written));
             written += at - copied;
             if (!stripsColours) written += new Rune(code).EncodeToUtf8(rented.AsSpan(written));

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Weir.Protocol.Collections;
 using Weir.Routing.Expressions.Entries;
 
 namespace Weir.Routing.Expressions.Fingerprints;
@@ -34,7 +35,7 @@ internal ref struct RestoredTrace
 
     public readonly void Dispose()
     {
-        if (_rented is not null) ArrayPool<byte>.Shared.Return(_rented);
+        if (_rented is not null) BufferPool.Return(_rented);
     }
 
     private void RestorePython(scoped ReadOnlySpan<byte> entry)
@@ -127,7 +128,7 @@ internal ref struct RestoredTrace
 
     private void Add(scoped ReadOnlySpan<byte> text)
     {
-        _rented ??= ArrayPool<byte>.Shared.Rent(BytesMax);
+        _rented ??= BufferPool.Rent(BytesMax);
         if (text.TryCopyTo(_rented.AsSpan(_length..BytesMax))) _length += text.Length;
     }
 }

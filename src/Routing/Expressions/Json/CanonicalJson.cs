@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Buffers.Text;
 using System.Globalization;
+using Weir.Protocol.Collections;
 
 namespace Weir.Routing.Expressions.Json;
 
@@ -13,7 +13,7 @@ internal readonly ref struct CanonicalJson
     /// <param name="json">Text that <see cref="JsonScanner"/> has accepted.</param>
     public CanonicalJson(ReadOnlySpan<byte> json)
     {
-        _rented = ArrayPool<byte>.Shared.Rent(json.Length * (1 + JsonQuote.GrowthMax));
+        _rented = BufferPool.Rent(json.Length * (1 + JsonQuote.GrowthMax));
         var decoded = _rented.AsSpan(0, json.Length);
         var to = _rented.AsSpan(json.Length);
         var written = 0;
@@ -34,7 +34,7 @@ internal readonly ref struct CanonicalJson
 
     public ReadOnlySpan<byte> Bytes { get; }
 
-    public void Dispose() => ArrayPool<byte>.Shared.Return(_rented);
+    public void Dispose() => BufferPool.Return(_rented);
 
     private static int WriteNumber(ReadOnlySpan<byte> number, Span<byte> to)
     {

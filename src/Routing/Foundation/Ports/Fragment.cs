@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Diagnostics;
+using Weir.Protocol.Collections;
 
 namespace Weir.Routing.Foundation.Ports;
 
@@ -120,9 +120,9 @@ public class Fragment(
     /// <summary>Returns the fragment's memory to the pool. Called by the last release.</summary>
     protected virtual void GiveBack()
     {
-        if (Plain.Count > 0) ArrayPool<byte>.Shared.Return(Plain.Array!);
+        if (Plain.Count > 0) BufferPool.Return(Plain.Array!);
         if (Rented is not { } rented) return;
         Rented = null;
-        ArrayPool<byte>.Shared.Return(rented);
+        BufferPool.Return(rented);
     }
 }

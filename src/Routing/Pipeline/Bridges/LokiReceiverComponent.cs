@@ -1,7 +1,7 @@
-using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Protobuf;
@@ -97,7 +97,7 @@ internal sealed class LineRecords
         _part.Clear();
         _part.Bytes(1, _record.Written);
         var length = _part.Written.Length;
-        var bytes = ArrayPool<byte>.Shared.Rent(length);
+        var bytes = BufferPool.Rent(length);
         _part.Written.CopyTo(bytes);
         ExportRequest.TryInspect(OtlpSignal.Logs, bytes.AsSpan(0, length), out var facts, out _);
         return new TelemetryBatch(OtlpSignal.Logs, bytes, length, facts) { Resume = resume };

@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Prometheus;
 using Weir.Routing.Configuration.Values;
 using Weir.Routing.Foundation.Text;
@@ -80,9 +80,9 @@ internal sealed class LabelJoiner(LabelSets sets, LabelSet target, ScrapeRules r
     {
         if (before is not null && Ascii.Equals(text, before)) return before;
         if (!text.Contains((byte)'\\')) return Encoding.UTF8.GetString(text);
-        var plain = ArrayPool<byte>.Shared.Rent(text.Length);
+        var plain = BufferPool.Rent(text.Length);
         var result = Encoding.UTF8.GetString(plain, 0, SeriesReader.Unescape(text, plain));
-        ArrayPool<byte>.Shared.Return(plain);
+        BufferPool.Return(plain);
         return result;
     }
 

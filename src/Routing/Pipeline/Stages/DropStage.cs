@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Text;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Time;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Configuration.Values;
@@ -114,7 +114,7 @@ internal sealed class DropStage(
             length += part.Length + separator.Length;
         }
 
-        var joined = ArrayPool<byte>.Shared.Rent(length);
+        var joined = BufferPool.Rent(length);
         var written = 0;
         var first = true;
         foreach (var slot in sources)
@@ -133,7 +133,7 @@ internal sealed class DropStage(
         }
 
         var matches = Matches(joined.AsSpan(0, written));
-        ArrayPool<byte>.Shared.Return(joined);
+        BufferPool.Return(joined);
         return matches;
     }
 

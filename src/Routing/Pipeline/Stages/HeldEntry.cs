@@ -1,5 +1,5 @@
-using System.Buffers;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Routing.Pipeline.Stages;
@@ -155,15 +155,15 @@ internal sealed class HeldEntry
         var index = Copy(batch, order);
         TruncateLine(0);
         if (_line.Length <= SpareBytesMax) return index;
-        ArrayPool<byte>.Shared.Return(_line);
+        BufferPool.Return(_line);
         _line = [];
         return index;
     }
 
     public void Return()
     {
-        if (_line.Length > 0) ArrayPool<byte>.Shared.Return(_line);
-        if (_rest.Length > 0) ArrayPool<byte>.Shared.Return(_rest);
+        if (_line.Length > 0) BufferPool.Return(_line);
+        if (_rest.Length > 0) BufferPool.Return(_rest);
         _line = _rest = [];
         _names = [];
         _origin = null;
@@ -227,9 +227,9 @@ internal sealed class HeldEntry
     {
         if (to.Length - length < text.Length)
         {
-            var grown = ArrayPool<byte>.Shared.Rent(Math.Max(to.Length * 2, length + text.Length));
+            var grown = BufferPool.Rent(Math.Max(to.Length * 2, length + text.Length));
             to.AsSpan(0, length).CopyTo(grown);
-            if (to.Length > 0) ArrayPool<byte>.Shared.Return(to);
+            if (to.Length > 0) BufferPool.Return(to);
             to = grown;
         }
 

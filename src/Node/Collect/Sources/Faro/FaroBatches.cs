@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.Text;
 using Weir.Node.Collect.Sources.Faro.SourceMaps;
 using Weir.Node.Collect.Sources.Push;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Otlp;
 using Weir.Routing.Pipeline.Components;
 
@@ -60,7 +60,7 @@ internal sealed class FaroBatches(IComponentHost host, FaroSettings settings, Pu
 
     private TelemetryBatch TracesOf(FaroPayload payload, HttpRequest request)
     {
-        var bytes = ArrayPool<byte>.Shared.Rent(payload.Traces.Length);
+        var bytes = BufferPool.Rent(payload.Traces.Length);
         payload.Traces.CopyTo(bytes, 0);
         return new TelemetryBatch(OtlpSignal.Traces, bytes, payload.Traces.Length, payload.TraceFacts)
         {

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
@@ -6,6 +5,7 @@ using Weir.Node.Collect.Sources.Push;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Node.OperatingSystem.Logging;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Time;
 
 namespace Weir.Node.Collect.Sources.Firehose;
@@ -59,7 +59,7 @@ internal sealed class FirehoseRecords(
 
     private void Take(string data, long timestamp)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(data.Length);
+        var buffer = BufferPool.Rent(data.Length);
         try
         {
             if (!Convert.TryFromBase64String(data, buffer, out var length)) Skip("base64-decode");
@@ -69,7 +69,7 @@ internal sealed class FirehoseRecords(
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool.Return(buffer);
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class FirehoseRecords(
     {
         using var unpacked = new MemoryStream();
         using var stream = new GZipStream(new MemoryStream(packed, 0, length), CompressionMode.Decompress);
-        var part = ArrayPool<byte>.Shared.Rent(64 * 1024);
+        var part = BufferPool.Rent(64 * 1024);
         try
         {
             for (int read; (read = stream.Read(part)) > 0; unpacked.Write(part, 0, read))
@@ -146,7 +146,7 @@ internal sealed class FirehoseRecords(
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(part);
+            BufferPool.Return(part);
         }
     }
 

@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Node.Collect.Sources.Push;
@@ -20,7 +20,7 @@ internal sealed class PackedLines : IBatch
     /// <param name="batch">The batch to pack, which must have no checkpoint. It is disposed.</param>
     public PackedLines(LogBatch batch)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(batch.BytesUsed + batch.Count * HeaderBytesMax);
+        var buffer = BufferPool.Rent(batch.BytesUsed + batch.Count * HeaderBytesMax);
         var (used, previous) = (0, default(Entry));
         foreach (ref var entry in batch.Entries)
         {
@@ -41,7 +41,7 @@ internal sealed class PackedLines : IBatch
         }
 
         (_bytes, Count) = (buffer[..used], batch.Count);
-        ArrayPool<byte>.Shared.Return(buffer);
+        BufferPool.Return(buffer);
         batch.Dispose();
 
         void Write(long value) => used += Varint.Write(buffer.AsSpan(used), Varint.ZigZag(value));

@@ -1,6 +1,6 @@
-using System.Buffers;
 using Weir.Node.OperatingSystem.Sockets;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Syslog;
 using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
@@ -70,7 +70,7 @@ internal sealed class SyslogConnection(
                 await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 var read = !cancel.IsCancellationRequested && reading.IsCompletedSuccessfully ? reading.Result : 0;
                 await EndAsync(read, inlet, handOver.Token);
-                ArrayPool<byte>.Shared.Return(_buffer);
+                BufferPool.Return(_buffer);
             }
             finally
             {
@@ -87,9 +87,9 @@ internal sealed class SyslogConnection(
         var bytes = _filled + (isLarge ? ReadBytes : SourceMemory.UnreservedReadBytes);
         if (_buffer.Length < bytes || _buffer.Length > 2 * bytes)
         {
-            var resized = ArrayPool<byte>.Shared.Rent(bytes);
+            var resized = BufferPool.Rent(bytes);
             _buffer.AsSpan(0, _filled).CopyTo(resized);
-            ArrayPool<byte>.Shared.Return(_buffer);
+            BufferPool.Return(_buffer);
             _buffer = resized;
         }
 

@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Text;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Node.Deliver.Store.Blocks;
@@ -8,7 +8,7 @@ namespace Weir.Node.Deliver.Store.Blocks;
 /// writes.</summary>
 internal sealed class PooledBytes(int capacity = 256) : IDisposable
 {
-    private byte[] _bytes = ArrayPool<byte>.Shared.Rent(capacity);
+    private byte[] _bytes = BufferPool.Rent(capacity);
 
     public int Length { get; private set; }
 
@@ -20,9 +20,9 @@ internal sealed class PooledBytes(int capacity = 256) : IDisposable
     {
         if (_bytes.Length - Length < bytes)
         {
-            var larger = ArrayPool<byte>.Shared.Rent(Length + Math.Max(bytes, Length));
+            var larger = BufferPool.Rent(Length + Math.Max(bytes, Length));
             Span.CopyTo(larger);
-            ArrayPool<byte>.Shared.Return(_bytes);
+            BufferPool.Return(_bytes);
             _bytes = larger;
         }
 
@@ -54,7 +54,7 @@ internal sealed class PooledBytes(int capacity = 256) : IDisposable
 
     public void Dispose()
     {
-        ArrayPool<byte>.Shared.Return(_bytes);
+        BufferPool.Return(_bytes);
         _bytes = [];
         Length = 0;
     }

@@ -1,9 +1,9 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Checksums;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Expressions.Entries;
@@ -56,7 +56,7 @@ internal sealed class ErrorScan(
     public void Read(ReadOnlySpan<byte> body, in LineOrigin origin)
     {
         if (!SnappyDecoder.TryGetUncompressedLength(body, out var length)) return;
-        var request = ArrayPool<byte>.Shared.Rent(length);
+        var request = BufferPool.Rent(length);
         try
         {
             if (SnappyDecoder.TryDecompress(body, request, out var written))
@@ -64,7 +64,7 @@ internal sealed class ErrorScan(
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(request);
+            BufferPool.Return(request);
         }
     }
 

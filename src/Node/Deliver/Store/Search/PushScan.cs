@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
@@ -46,7 +45,7 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
     private void Read(ReadOnlySpan<byte> body, in LineOrigin origin, NearestLines? lines, LineCounts? counts)
     {
         if (!SnappyDecoder.TryGetUncompressedLength(body, out var length)) return;
-        var request = ArrayPool<byte>.Shared.Rent(length);
+        var request = BufferPool.Rent(length);
         try
         {
             if (SnappyDecoder.TryDecompress(body, request, out var written))
@@ -54,7 +53,7 @@ internal sealed class PushScan(LineQuery query, LabelSets labelSets, Cancellatio
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(request);
+            BufferPool.Return(request);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using Google.Protobuf;
 using Grpc.Core;
 using Weir.Protocol.Cluster;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Protobuf;
 
 namespace Weir.Node.Fleet.Cluster.Writers;
@@ -25,7 +26,7 @@ internal sealed class HostMessageReader(IAsyncStreamReader<HostMessageReader.Rec
     {
         // Return the buffer only here: if the call ends in another way, a send to another writer may still be reading
         // the chunk.
-        if (_last?.Rented is { } rented) ArrayPool<byte>.Shared.Return(rented);
+        if (_last?.Rented is { } rented) BufferPool.Return(rented);
         _last = null;
         if (await messages.MoveNext(cancellationToken)) _last = messages.Current;
         return _last is not null;
@@ -34,14 +35,14 @@ internal sealed class HostMessageReader(IAsyncStreamReader<HostMessageReader.Rec
     /// <exception cref="InvalidProtocolBufferException">The payload is malformed.</exception>
     public static Received Parse(in ReadOnlySequence<byte> payload)
     {
-        var rented = ArrayPool<byte>.Shared.Rent((int)payload.Length);
+        var rented = BufferPool.Rent((int)payload.Length);
         var bytes = rented.AsMemory(0, (int)payload.Length);
         payload.CopyTo(rented);
         var fields = new FieldReader(bytes.Span);
         if (fields.TryRead() && fields is { Field: HostMessage.ChunkFieldNumber, Type: WireType.Bytes, AtEnd: true })
             return new(new() { Chunk = UnsafeByteOperations.UnsafeWrap(bytes[fields.BytesOffset..]) }, rented);
         var message = HostMessage.Parser.ParseFrom(bytes.Span);
-        ArrayPool<byte>.Shared.Return(rented);
+        BufferPool.Return(rented);
         return new(message, Rented: null);
     }
 

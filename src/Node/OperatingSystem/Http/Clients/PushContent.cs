@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Net;
+using Weir.Protocol.Collections;
 
 namespace Weir.Node.OperatingSystem.Http.Clients;
 
@@ -63,7 +63,7 @@ internal sealed class PushContent : HttpContent
         // With HTTP/2, the response can arrive while the body is still being written. Its memory is then not returned
         // to the pool.
         if (Volatile.Read(ref _writing) == 0 && Interlocked.Exchange(ref _rented, null) is { } rented)
-            ArrayPool<byte>.Shared.Return(rented);
+            BufferPool.Return(rented);
         base.Dispose(disposing);
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Connections;
+using Weir.Protocol.Collections;
 
 namespace Weir.Node.OperatingSystem.Http.Server;
 
@@ -39,14 +40,14 @@ internal sealed class ReceiveBuffers : MemoryPool<byte>, IMemoryPoolFactory<byte
 
     private sealed class LargeBuffer(ReceiveBuffers owner) : IMemoryOwner<byte>
     {
-        private byte[]? _bytes = ArrayPool<byte>.Shared.Rent(LargeBytes);
+        private byte[]? _bytes = BufferPool.Rent(LargeBytes);
 
         public Memory<byte> Memory => _bytes;
 
         public void Dispose()
         {
             if (Interlocked.Exchange(ref _bytes, null) is not { } bytes) return;
-            ArrayPool<byte>.Shared.Return(bytes);
+            BufferPool.Return(bytes);
             Interlocked.Decrement(ref owner._large);
         }
     }

@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Text;
+using Weir.Protocol.Collections;
 using Weir.Routing.Configuration.Binding;
 using Weir.Routing.Expressions.Patterns;
 
@@ -41,9 +41,9 @@ internal sealed class NameFilter
 
     public bool Takes(string name)
     {
-        var bytes = ArrayPool<byte>.Shared.Rent(Encoding.UTF8.GetMaxByteCount(name.Length));
+        var bytes = BufferPool.Rent(Encoding.UTF8.GetMaxByteCount(name.Length));
         var takes = Takes(bytes.AsSpan(0, Encoding.UTF8.GetBytes(name, bytes)));
-        ArrayPool<byte>.Shared.Return(bytes);
+        BufferPool.Return(bytes);
         return takes;
     }
 }

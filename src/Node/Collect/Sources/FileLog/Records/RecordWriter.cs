@@ -1,7 +1,7 @@
-using System.Buffers;
 using System.Diagnostics;
 using System.Text;
 using Weir.Node.Collect.Sources.FileLog.Operators;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Otlp;
 using Weir.Protocol.Protobuf;
 using Weir.Routing.Pipeline.Ottl;
@@ -75,7 +75,7 @@ internal sealed class RecordWriter
     {
         EndResource();
         var request = _request.Written;
-        var bytes = ArrayPool<byte>.Shared.Rent(Math.Max(request.Length, 1));
+        var bytes = BufferPool.Rent(Math.Max(request.Length, 1));
         request.CopyTo(bytes);
         var isWhole = ExportRequest.TryInspect(OtlpSignal.Logs, request, out var facts, out var fault);
         Debug.Assert(isWhole, fault);

@@ -1,7 +1,7 @@
-using System.Buffers;
 using System.IO.Compression;
 using Microsoft.Win32.SafeHandles;
 using Weir.Node.OperatingSystem;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Compression;
 using Weir.Routing.Foundation.Faults;
 
@@ -82,14 +82,14 @@ internal sealed class CompressedContent(SafeFileHandle file, CompressionFormat f
     public void Dispose()
     {
         _stream?.Dispose();
-        if (_window.Length > 0) ArrayPool<byte>.Shared.Return(_window);
+        if (_window.Length > 0) BufferPool.Return(_window);
         (_stream, _source, _window) = (null, null, []);
     }
 
     private void Reopen()
     {
         Dispose();
-        _window = ArrayPool<byte>.Shared.Rent(WindowBytes);
+        _window = BufferPool.Rent(WindowBytes);
         _source = new HandleStream(file);
         _stream = format switch
         {

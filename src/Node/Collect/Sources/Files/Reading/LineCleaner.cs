@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 
 namespace Weir.Node.Collect.Sources.Files.Reading;
 
@@ -36,7 +37,7 @@ internal sealed class LineCleaner(FileCounters counters)
 
     private void Rewrite(LogBatch batch, int index, ReadOnlySpan<byte> line)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(line.Length * GrowthMax);
+        var buffer = BufferPool.Rent(line.Length * GrowthMax);
         long zeros = 0, invalid = 0;
         var length = 0;
         while (!line.IsEmpty)
@@ -55,7 +56,7 @@ internal sealed class LineCleaner(FileCounters counters)
         ref var entry = ref batch[index];
         entry.LineLength = length;
         entry.LineStart = batch.Append(buffer.AsSpan(0, length));
-        ArrayPool<byte>.Shared.Return(buffer);
+        BufferPool.Return(buffer);
         counters.AddZeroBytes(zeros);
         counters.AddInvalidBytes(invalid);
     }

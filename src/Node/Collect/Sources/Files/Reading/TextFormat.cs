@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
+using Weir.Protocol.Collections;
 
 namespace Weir.Node.Collect.Sources.Files.Reading;
 
@@ -164,7 +165,7 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
     {
         var end = size / UnitBytes * UnitBytes;
         var start = Math.Max(0, end - LineBytesMax);
-        var buffer = ArrayPool<byte>.Shared.Rent((int)(end - start));
+        var buffer = BufferPool.Rent((int)(end - start));
         var bytes = buffer.AsSpan(0, content.Read(buffer.AsSpan(0, (int)(end - start)), start));
         var found = -1;
         for (var at = bytes.LastIndexOf((byte)'\n'); at >= 0 && found < 0; at = bytes[..at].LastIndexOf((byte)'\n'))
@@ -173,7 +174,7 @@ internal sealed record TextFormat(Encoding? Encoding, int UnitBytes, bool BigEnd
             if (unit + UnitBytes <= bytes.Length && UnitAt(bytes[unit..]) == '\n') found = unit + UnitBytes;
         }
 
-        ArrayPool<byte>.Shared.Return(buffer);
+        BufferPool.Return(buffer);
         return found >= 0 ? start + found : start == 0 ? 0 : end;
     }
 

@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Text;
 using Weir.Node.Collect.Sources.Files.Identity;
 using Weir.Node.Collect.Sources.Files.Reading;
 using Weir.Node.OperatingSystem.Linux;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Time;
 
 namespace Weir.Node.Collect.Sources.Files.Tailing;
@@ -55,7 +55,7 @@ internal static class EqualBeginning
     {
         from = Math.Max(from, format.MarkBytes);
         if (to <= from) return [];
-        var buffer = ArrayPool<byte>.Shared.Rent((int)(to - from));
+        var buffer = BufferPool.Rent((int)(to - from));
         try
         {
             var read = content.Read(buffer.AsSpan(0, (int)(to - from)), from);
@@ -71,7 +71,7 @@ internal static class EqualBeginning
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool.Return(buffer);
         }
     }
 }

@@ -1,6 +1,6 @@
-using System.Buffers;
 using Weir.Node.Collect.Sources.Files.Reading;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Time;
 
 namespace Weir.Node.Collect.Sources.Files.Tailing;
@@ -195,7 +195,7 @@ internal sealed class FileCursor(OpenedFile file)
     {
         from = Math.Max(from, _zerosEnd);
         var end = Content.Length(File.Facts.Size);
-        var buffer = ArrayPool<byte>.Shared.Rent(ZerosBytes);
+        var buffer = BufferPool.Rent(ZerosBytes);
         try
         {
             while (from < end)
@@ -214,7 +214,7 @@ internal sealed class FileCursor(OpenedFile file)
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            BufferPool.Return(buffer);
         }
     }
 

@@ -1,6 +1,6 @@
-using System.Buffers;
 using Weir.Node.Collect.Sources.Files.Reading;
 using Weir.Protocol.Batches;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Time;
 using Weir.Routing.Foundation.Memory;
 
@@ -114,7 +114,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
     {
         var filled = new LogBatch(length, Math.Clamp(length / LineBytesTypical, EntriesMin, EntriesMax));
         // The decoded text goes into the batch's buffer, so the encoded bytes need their own buffer.
-        var encoded = file.Format!.Encoding is null ? null : ArrayPool<byte>.Shared.Rent(length);
+        var encoded = file.Format!.Encoding is null ? null : BufferPool.Rent(length);
         batch = null;
         try
         {
@@ -130,7 +130,7 @@ internal sealed class LineReader(TextFormat format, FileCounters counters, TimeP
         finally
         {
             if (batch is null) filled.Dispose();
-            if (encoded is not null) ArrayPool<byte>.Shared.Return(encoded);
+            if (encoded is not null) BufferPool.Return(encoded);
         }
     }
 

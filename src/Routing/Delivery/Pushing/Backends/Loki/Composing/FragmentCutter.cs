@@ -1,4 +1,4 @@
-using System.Buffers;
+using Weir.Protocol.Collections;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
 using Weir.Routing.Delivery.Fragments;
@@ -42,7 +42,7 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
         var first = 0;
         foreach (var (facts, elementCount, bytes) in fragment.Sections)
         {
-            var block = ArrayPool<byte>.Shared.Rent(SnappyJoiner.PreambleBytesMax + bytes);
+            var block = BufferPool.Rent(SnappyJoiner.PreambleBytesMax + bytes);
             var preamble = SnappyJoiner.WritePreamble(block, (uint)facts.UncompressedLength);
             fragment.Body.Span.Slice(offset, bytes).CopyTo(block.AsSpan(preamble));
             var origin = new EntryOrigin(fragment, first, facts.Entries);
@@ -71,7 +71,7 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
     public ComposedFragment Write(List<EntryRun> runs, bool isKept = false)
     {
         var bytesMax = runs.Sum(run => PushRequestWriter.StreamBytes(run.Labels.Length, run.Bytes));
-        var request = ArrayPool<byte>.Shared.Rent(bytesMax);
+        var request = BufferPool.Rent(bytesMax);
         var elements = new List<StreamElement>();
         var length = 0;
         for (var next = 0; next < runs.Count;)
@@ -87,7 +87,7 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
 
         var plain = request.AsSpan(0, length);
         var block = isKept ? new ArraySegment<byte>(encoders.CompressToArray(plain)) : encoders.Compress(plain);
-        ArrayPool<byte>.Shared.Return(request);
+        BufferPool.Return(request);
         var facts = new FragmentFacts(length, runs.Sum(run => run.Entries), runs.Sum(run => run.LineBytes),
             runs.Min(run => run.Oldest), runs.Max(run => run.Newest));
         return new ComposedFragment(facts, block, ListOrigins(runs))
@@ -105,7 +105,7 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
 
     public void Dispose()
     {
-        foreach (var request in _requests.Values) ArrayPool<byte>.Shared.Return(request);
+        foreach (var request in _requests.Values) BufferPool.Return(request);
         _requests.Clear();
         foreach (var section in _sections) section.Release();
         _sections.Clear();
@@ -150,7 +150,7 @@ internal sealed class FragmentCutter(SnappyEncoders encoders) : IDisposable
     private byte[] Decode(Fragment fragment)
     {
         if (_requests.TryGetValue(fragment, out var request)) return request;
-        request = ArrayPool<byte>.Shared.Rent(fragment.Facts.UncompressedLength);
+        request = BufferPool.Rent(fragment.Facts.UncompressedLength);
         if (!SnappyDecoder.TryDecompress(fragment.Body.Span, request, out var length)
             || length != fragment.Facts.UncompressedLength) throw new InvalidDataException("a broken Snappy block");
         _requests[fragment] = request;
