@@ -1,4 +1,5 @@
 using System.Text;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.Deliver.Store;
 
@@ -12,7 +13,9 @@ internal sealed class StoreLimitException(string message) : Exception(message);
 internal sealed class LineSelection(bool isForward, int limit)
 {
     /// <summary>The size limit for the lines of one response, in bytes.</summary>
-    public const long BytesMax = 64 * 1024 * 1024;
+    public const int BytesMax = 64 * 1024 * 1024;
+
+    private static readonly HeapRoom OwnRoom = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     private readonly SortedSet<Selected> _kept = new(Comparer<Selected>.Create(
         (one, other) =>
@@ -22,6 +25,9 @@ internal sealed class LineSelection(bool isForward, int limit)
     private readonly int _sign = isForward ? 1 : -1;
     private long _arrivals;
     private long _bytes;
+
+    /// <summary>The room of the heap, which can lower <see cref="BytesMax"/>.</summary>
+    public HeapRoom Room { get; init; } = OwnRoom;
 
     public bool IsForward => isForward;
 
@@ -44,8 +50,11 @@ internal sealed class LineSelection(bool isForward, int limit)
         _kept.Add(new Selected(entry, stream, _sign * entry.Timestamp, (_sign * entry.Push, _sign * ++_arrivals)));
         _bytes += Encoding.UTF8.GetByteCount(entry.Line);
         if (_kept.Count > limit) RemoveLast();
-        if (_bytes > BytesMax)
-            throw new StoreLimitException($"the result exceeds {BytesMax} bytes: use a lower limit");
+        var bytesMax = Room.Fit(BytesMax, MemoryCosts.ResultByte);
+        if (_bytes <= bytesMax.Value) return;
+
+        var orMemory = bytesMax.IsLowered ? ", or raise Weir's memory limit" : "";
+        throw new StoreLimitException($"the result exceeds {bytesMax.Value} bytes: use a lower limit{orMemory}");
     }
 
     /// <summary>Groups the entries by stream. Streams are ordered by their first entry, and each has its entries in

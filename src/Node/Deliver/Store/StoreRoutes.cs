@@ -29,7 +29,6 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
     /// <summary>The length limit of a tenant's name, as in Loki.</summary>
     private const int TenantLengthMax = 150;
 
-    private readonly PushDecoder _decoder = new(labelSets);
     private readonly TailHub _tails = new();
     private readonly PushBudget _budget = new(PushesMax);
 
@@ -89,7 +88,8 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
             var isJson = context.Request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
                 ?? false;
             share.Add((long)DecodedCopies * (isJson ? body.Length : PushDecoder.UnpackedLength(body.Span)));
-            var push = isJson ? _decoder.DecodeJson(body.Span) : _decoder.DecodeProtobuf(body);
+            var decoder = new PushDecoder(labelSets, share);
+            var push = isJson ? decoder.DecodeJson(body.Span) : decoder.DecodeProtobuf(body);
             if (push.Entries > 0) _tails.Publish(tenant, store.Add(tenant, push), push);
             context.Response.Headers[PushAnswer.AllStreamsHeader] = "1";
             if (push.Refusal.Length > 0) await LokiAnswer.RefuseAsync(context, push.Refusal);

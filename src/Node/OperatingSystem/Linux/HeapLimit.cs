@@ -1,17 +1,15 @@
 using System.Globalization;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.OperatingSystem.Linux;
 
-/// <summary>Limits the heap by the cgroup's <c>memory.high</c>, which systemd's <c>MemoryHigh=</c> sets. The runtime
-/// only reads <c>memory.max</c>, and the kernel throttles a process that grows beyond <c>memory.high</c>.</summary>
+/// <summary>Lowers the runtime's heap limit where the kernel would otherwise kill or throttle the process: in a small
+/// container, and under the cgroup's <c>memory.high</c>, which systemd's <c>MemoryHigh=</c> sets. The runtime only
+/// reads <c>memory.max</c>.</summary>
 internal static class HeapLimit
 {
     private const string Setting = "GCHeapHardLimit";
     private const string Unified = "0::";
-
-    /// <summary>The heap limit as a share of <c>memory.high</c>. The runtime uses the same share of
-    /// <c>memory.max</c>.</summary>
-    private const double Share = 0.75;
 
     /// <summary>The lowest heap limit. Exceeding <c>memory.high</c> only slows the process, so a tiny value must not
     /// make it fail.</summary>
@@ -22,10 +20,21 @@ internal static class HeapLimit
     {
         var isExplicit = Environment.GetEnvironmentVariable($"DOTNET_{Setting}") is not null
             || Environment.GetEnvironmentVariable($"DOTNET_{Setting}Percent") is not null;
-        if (isExplicit || Find("/proc/self/cgroup", "/sys/fs/cgroup") is not { } bytes
-            || bytes >= GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) return;
+        if (isExplicit) return;
+
+        var byRuntime = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        var bytes = Math.Min(LeaveRoomOutside(byRuntime), Find("/proc/self/cgroup", "/sys/fs/cgroup") ?? byRuntime);
+        if (bytes >= byRuntime) return;
         AppContext.SetData(Setting, (ulong)bytes);
         GC.RefreshMemoryLimit();
+    }
+
+    /// <summary>Returns the heap limit that leaves enough of a container's memory to the rest of the process.</summary>
+    /// <param name="heapBytes">The runtime's limit, which leaves a quarter.</param>
+    public static long LeaveRoomOutside(long heapBytes)
+    {
+        var memory = (long)(heapBytes / HeapRoom.HeapShare);
+        return Math.Min(heapBytes, Math.Max(memory - HeapRoom.OutsideHeapBytes, BytesMin));
     }
 
     /// <param name="membership">The file that names the process's cgroups.</param>
@@ -41,7 +50,7 @@ internal static class HeapLimit
                 && long.TryParse(text, CultureInfo.InvariantCulture, out var high)) lowest = Math.Min(lowest, high);
         }
 
-        return lowest == long.MaxValue ? null : Math.Max((long)(lowest * Share), BytesMin);
+        return lowest == long.MaxValue ? null : Math.Max((long)(lowest * HeapRoom.HeapShare), BytesMin);
     }
 
     private static string[] ReadLines(string path)

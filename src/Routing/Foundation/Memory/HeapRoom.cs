@@ -7,7 +7,11 @@ namespace Weir.Routing.Foundation.Memory;
 internal sealed class HeapRoom(long heapBytes)
 {
     /// <summary>The runtime's heap limit as a share of a container's memory limit.</summary>
-    private const double HeapShare = 0.75;
+    public const double HeapShare = 0.75;
+
+    /// <summary>What a busy node needs beside its heap: 29 MiB of type tables, stacks, SQLite's caches, and the code
+    /// that runs.</summary>
+    public const long OutsideHeapBytes = 44 * 1024 * 1024;
 
     /// <summary>The rest of the heap is for batches on their way to the spool, and for garbage.</summary>
     private const double RoomShare = 0.75;
@@ -27,8 +31,12 @@ internal sealed class HeapRoom(long heapBytes)
     public long KeptBytes => Volatile.Read(ref _keptBytes);
 
     /// <summary>Returns the memory limit of a container or service that has this much room.</summary>
-    public static long GetMemoryLimitFor(long roomBytes) =>
-        (long)Math.Ceiling((roomBytes + IdleBytes) / RoomShare / HeapShare / SuggestionStep) * SuggestionStep;
+    public static long GetMemoryLimitFor(long roomBytes)
+    {
+        var heap = (roomBytes + IdleBytes) / RoomShare;
+        var limit = Math.Max(heap / HeapShare, heap + OutsideHeapBytes);
+        return (long)Math.Ceiling(limit / SuggestionStep) * SuggestionStep;
+    }
 
     /// <summary>Lowers a limit to the number of items that fit.</summary>
     /// <param name="bytesEach">From <see cref="MemoryCosts"/>.</param>

@@ -39,6 +39,16 @@ internal static class MemoryCosts
     /// <summary>One line of such a series in a response of <c>/metrics</c>.</summary>
     public const int ExposedLine = 500;
 
+    /// <summary>A stream of a push to the embedded store, beside its labels: its rows and their summaries.</summary>
+    public const int StoredStream = 1024;
+
+    /// <summary>One byte of an entry that is larger than a batch. It is in its batch, in a fragment before and after
+    /// compression, in the spool's transaction and in a request.</summary>
+    public const int LargeEntryByte = 5;
+
+    /// <summary>One byte of a query's result: as UTF-16, and in the response while its buffer doubles.</summary>
+    public const int ResultByte = 5;
+
     /// <summary>One byte of an OTLP request that a processor has parsed and changed.</summary>
     public const int ParsedByte = 36;
 }

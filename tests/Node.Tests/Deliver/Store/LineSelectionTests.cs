@@ -1,4 +1,5 @@
 using Weir.Node.Deliver.Store;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.Tests.Deliver.Store;
 
@@ -43,5 +44,17 @@ public sealed class LineSelectionTests
 
         Assert.Equal([99, 98], few.Streams().Single().Select(entry => entry.Timestamp));
         Assert.Contains("lower limit", Assert.IsType<StoreLimitException>(fault).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_small_heap_lowers_the_limit_of_bytes()
+    {
+        var selection = new LineSelection(isForward: false, limit: 100) { Room = new HeapRoom(heapBytes: 16 << 20) };
+        var line = new string('x', 1 << 20);
+        selection.Add(new FoundEntry(Labels, 1, line));
+
+        var refusal = Assert.Throws<StoreLimitException>(() => selection.Add(new FoundEntry(Labels, 2, line)));
+
+        Assert.Contains("memory limit", refusal.Message, StringComparison.Ordinal);
     }
 }

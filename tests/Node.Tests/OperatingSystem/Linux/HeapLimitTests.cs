@@ -25,6 +25,14 @@ public sealed class HeapLimitTests : IDisposable
         Assert.Equal(expected, HeapLimit.Find(Write("cgroup", membership), _mount.FullName));
     }
 
+    [Theory]
+    [InlineData(32, 24)]
+    [InlineData(64, 48)]
+    [InlineData(128, 84)]
+    [InlineData(256, 192)]
+    public void A_small_container_keeps_memory_for_the_rest_of_the_process(long memoryMiB, long heapMiB) =>
+        Assert.Equal(heapMiB << 20, HeapLimit.LeaveRoomOutside((memoryMiB << 20) * 3 / 4));
+
     private string Write(string name, string line)
     {
         var path = Path.Combine(_mount.FullName, name);

@@ -119,7 +119,7 @@ internal sealed class ExportBody(PushShare share) : IDisposable
         var room = (int)Math.Min(length, bytesMax);
         share.Hold(_bytes.Length + (long)room);
         var packed = _bytes;
-        var unpacked = BufferPool.Rent(room);
+        var unpacked = Rent(room);
         var fits = BodyEncoding.TryUnpack(encoding, Bytes, unpacked.AsSpan(0, room), out var written);
         (_bytes, _used) = (unpacked, written);
         BufferPool.Return(packed);
@@ -130,11 +130,23 @@ internal sealed class ExportBody(PushShare share) : IDisposable
     private void Grow(long bytes)
     {
         share.Hold(Math.Max(_bytes.Length + bytes, ReservedMin));
-        var grown = BufferPool.Rent((int)bytes);
+        var grown = Rent((int)bytes);
         Bytes.CopyTo(grown);
         BufferPool.Return(_bytes);
         _bytes = grown;
         share.Hold(Math.Max(bytes, ReservedMin));
+    }
+
+    private byte[] Rent(int bytes)
+    {
+        try
+        {
+            return BufferPool.Rent(bytes);
+        }
+        catch (OutOfMemoryException)
+        {
+            throw share.ExplainFailedAllocation();
+        }
     }
 }
 

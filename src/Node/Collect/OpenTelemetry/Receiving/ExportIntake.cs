@@ -121,9 +121,9 @@ internal sealed class ExportIntake(IComponentHost host, PushIntake intake, Func<
     {
         var request = body.Bytes;
         if (request.Length <= _parts.BytesMax) return;
-        // Each further exporter gets a copy, and one more copy is made if the request is a single record.
+        // Each exporter gets a copy of a forwarded request. Its heaviest record stays whole in every later copy.
         if (IsOnlyForwarded(signal)) body.Share.Add((long)request.Length * output().Of(signal).Count);
-        else body.Share.Add(ExportSplitter.MeasureHeaviestRecord(signal, request));
+        body.Share.Add(ExportSplitter.MeasureHeaviestRecord(signal, request));
     }
 
     private static (Metric, Metric) MetricsOf(IComponentHost host, string records) => (

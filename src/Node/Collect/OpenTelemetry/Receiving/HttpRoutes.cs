@@ -118,7 +118,17 @@ internal sealed class HttpRoutes(
             await body.ReadAsync(
                 context.Request.Body, context.Request.ContentLength, encoding, options.BytesMax,
                 either.Token);
-            if (isJson) body = Convert(signal, body);
+            if (isJson)
+            {
+                var converter = Convert(signal, body);
+                body.Dispose();
+                body = new ExportBody(budget.Open(options.BytesMax))
+                {
+                    HasUnknownFields = converter.HasUnknownFields, IsRepaired = converter.IsRepaired,
+                };
+                body.Append(converter.Request);
+            }
+
             isTaken = true;
             var timeout = options.WriteTimeout > TimeSpan.Zero ? options.WriteTimeout : (TimeSpan?)null;
             var metadata = RequestHeaders.Keep(context.Request, options.IncludeMetadata, access);
@@ -151,8 +161,8 @@ internal sealed class HttpRoutes(
         }
     }
 
-    /// <returns>The request converted to protobuf. The JSON body is disposed.</returns>
-    private ExportBody Convert(OtlpSignal signal, ExportBody json)
+    /// <returns>The converter, which holds the request as protobuf.</returns>
+    private static OtlpJson Convert(OtlpSignal signal, ExportBody json)
     {
         var converter = new OtlpJson();
         json.Share.Add((long)json.Bytes.Length * ConversionCopies);
@@ -165,13 +175,7 @@ internal sealed class HttpRoutes(
             throw json.Share.ExplainFailedAllocation();
         }
 
-        json.Dispose();
-        var request = new ExportBody(budget.Open(options.BytesMax))
-        {
-            HasUnknownFields = converter.HasUnknownFields, IsRepaired = converter.IsRepaired,
-        };
-        request.Append(converter.Request);
-        return request;
+        return converter;
     }
 
     private async Task RefuseAsync(HttpContext context, string type, RpcStatus status)

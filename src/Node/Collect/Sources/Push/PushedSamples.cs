@@ -2,6 +2,7 @@ using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
 using Weir.Protocol.Protobuf;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.Collect.Sources.Push;
 
@@ -94,6 +95,8 @@ internal sealed class PushedSamples(PushedSeries known, PushShare share)
 
     private LabelSet GetSeries(ReadOnlySpan<byte> labels)
     {
+        // The cache has the labels once as bytes, and once as UTF-16.
+        if (labels.Length > LogBatch.ArenaDefault) share.Foresee(labels.Length * (3L + MemoryCosts.LargeEntryByte));
         var series = known.GetOrAdd(labels, out var isNew);
         if (!isNew) return series;
 

@@ -3,6 +3,7 @@ using Weir.Node.OperatingSystem.Http.Server;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Time;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Collect.Sources.Push;
@@ -20,9 +21,6 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant, PushShar
 
     // The maximum growth of a line, as a factor: one invalid byte becomes U+FFFD, which takes three bytes.
     private const int CleanGrowthMax = 3;
-
-    /// <summary>A line that is larger than a batch is copied again by stages and by its destination.</summary>
-    private const int LargeLineCopies = 2;
 
     private readonly List<IBatch> _batches = [];
     private readonly HashSet<LabelSet> _streams = [];
@@ -82,7 +80,7 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant, PushShar
         if (TextRepair.RepairUtf8(name) is { } validName) name = validName;
         if (TextRepair.RepairUtf8(value) is { } validValue) value = validValue;
         var batch = _last!;
-        if (value.Length > LogBatch.ArenaDefault) share?.Add((long)value.Length * LargeLineCopies);
+        if (value.Length > LogBatch.ArenaDefault) share?.Add((long)value.Length * MemoryCosts.LargeEntryByte);
         var room = batch.Reserve(PushRequestWriter.MetadataBytes(name.Length, value.Length)).Span;
         var written = PushRequestWriter.WriteMetadata(room, name, value);
         var at = batch.Advance(written);
@@ -105,7 +103,7 @@ internal sealed class ReceivedLines(IComponentHost host, string tenant, PushShar
     {
         if (_last is not null && PackedLines.IsWorthPacking(_last)) _batches[^1] = new PackedLines(_last);
         if (_last is not null) share?.Add(_batches[^1].BytesHeld);
-        if (bytes > LogBatch.ArenaDefault) share?.Foresee((long)bytes * LargeLineCopies);
+        if (bytes > LogBatch.ArenaDefault) share?.Foresee((long)bytes * MemoryCosts.LargeEntryByte);
         _last = _last is null ? new LogBatch(Math.Max(bytes, FirstBytes), FirstLines) : new LogBatch();
         _batches.Add(_last);
         return _last;

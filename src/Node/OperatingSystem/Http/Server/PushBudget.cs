@@ -92,7 +92,9 @@ internal sealed class PushShare(MemoryAccount account, long sizeMax, Action<Faul
         var freeForSources = Math.Max(BytesMax - budget.Room.KeptBytes, Math.Min(budget.BytesMax / 2, BytesMax));
         // A small push passes a large one, so that one sender does not stop the others.
         var isSmall = account.Bytes + growth <= budget.GuaranteedBytes;
-        var isRoomFull = growth > 0 && !isSmall && budget.Bytes + growth > freeForSources;
+        // A little is always in use, such as the push's own connection. A retry would meet that too, for ever.
+        var isAlone = budget.Bytes - _memory.Bytes + budget.Room.KeptBytes <= budget.GuaranteedBytes;
+        var isRoomFull = growth > 0 && !isSmall && !isAlone && budget.Bytes + growth > freeForSources;
         if (isRoomFull || !_memory.TryResize(bytes))
             throw new PushesBusyException("too many bytes are being pushed at once");
     }

@@ -4,6 +4,7 @@ using Weir.Protocol.Batches;
 using Weir.Protocol.Collections;
 using Weir.Protocol.Loki;
 using Weir.Protocol.Snappy;
+using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.OperatingSystem.Http.Server;
 
@@ -20,7 +21,8 @@ internal sealed record DecodedPush(
 }
 
 /// <summary>Decodes and validates a push in Loki's formats: Snappy-compressed protobuf, or JSON.</summary>
-internal sealed class PushDecoder(LabelSets labelSets)
+/// <param name="share">Grows with the streams. Null for pushes that the node has made itself.</param>
+internal sealed class PushDecoder(LabelSets labelSets, PushShare? share = null)
 {
     /// <summary>Largest request after decompression.</summary>
     public const int UncompressedMax = 256 * 1024 * 1024;
@@ -121,7 +123,8 @@ internal sealed class PushDecoder(LabelSets labelSets)
             switch (reader.Read())
             {
                 case PushToken.Stream:
-                    if (LabelsOf(reader.Labels, ref refusal) is { } labels) streams.Add(labels);
+                    if (LabelsOf(reader.Labels, ref refusal) is { } labels && streams.Add(labels))
+                        share?.Add(labels.EstimateBytes() + MemoryCosts.StoredStream);
                     break;
                 case PushToken.Entry:
                     entries++;

@@ -89,6 +89,38 @@ public sealed class PushLimitsTests
     }
 
     [Fact]
+    public async Task A_compressed_body_that_can_never_fit_is_rejected_for_good_beside_its_own_connection()
+    {
+        var memory = new SourceMemory(heapBytes: 16 * MiB);
+        memory.Room.Keep(MemoryCosts.Connection);
+        using var share = new PushBudget(memory.GetAccount("a")).Open();
+
+        await Assert.ThrowsAsync<PushTooLargeException>(
+            () => PushReader.ReadAsync(Gzipped(8 * MiB).Context, 100 * MiB, share, default));
+    }
+
+    [Fact]
+    public void A_line_whose_copies_cannot_fit_is_rejected_for_good()
+    {
+        using var share = new PushBudget(new SourceMemory(heapBytes: 32 * MiB).GetAccount("a")).Open();
+        var pushed = new PushedLines(new RecordingHost("a"), new ApiSourceOptions(), tenant: "", share);
+
+        pushed.ReadRaw(new byte[2 * MiB]);
+        Assert.Throws<PushTooLargeException>(() => pushed.ReadRaw(new byte[4 * MiB]));
+    }
+
+    [Fact]
+    public void A_push_to_the_store_counts_its_streams()
+    {
+        using var share = new PushBudget(new SourceMemory(heapBytes: 16 * MiB).GetAccount("a")).Open();
+        var streams = Enumerable.Range(0, 20_000)
+            .Select(number => $$"""{"stream":{"a":"{{number}}"},"values":[["1","x"]]}""");
+        var json = Encoding.UTF8.GetBytes($$"""{"streams":[{{string.Join(',', streams)}}]}""");
+
+        Assert.Throws<PushTooLargeException>(() => new PushDecoder(new LabelSets(), share).DecodeJson(json));
+    }
+
+    [Fact]
     public async Task A_body_whose_declared_length_cannot_fit_is_not_read()
     {
         using var share = new PushBudget(new SourceMemory(heapBytes: 96 * MiB).GetAccount("a")).Open();
