@@ -243,7 +243,7 @@ internal sealed class LaneParking(
         if (!FragmentMessage.TryRead(message.Body, out var fragment, out var fault))
             owner.AddDamagedLetter(session, message, fault.ToString());
         else if (!_ids.Contains(fragment.Fields.Parking))
-            session.Acknowledge(message); // parked by an earlier owner that did not yet know that it had lost the shard
+            await DiscardAsync(session, message, cancel);
         else if (fragment.Header.PayloadLength > 0)
         {
             _backlog.Read(message.Body.Length);
@@ -259,6 +259,15 @@ internal sealed class LaneParking(
                 await _lane.Progressed.WaitAsync(cancel);
             session.Acknowledge(message);
         }
+    }
+
+    /// <summary>Discards a message that an earlier owner parked before it knew that it had lost the shard.</summary>
+    private async ValueTask DiscardAsync(IBrokerSession session, BrokerMessage message, CancellationToken cancel)
+    {
+        // If this node has stood still, the message may be the only copy that a later owner has parked in this queue.
+        // The ownership then ends, and the message returns to the queue.
+        while (!work.Gate.IsShardHeld) await Task.Delay(ShardGate.AskAgainAfter, context.Time, cancel);
+        session.Acknowledge(message);
     }
 
     /// <summary>Watches a parked queue while it is read, and returns when the reading session should end. If the lane's

@@ -41,6 +41,9 @@ internal sealed class ShardLaneGate(ShardGate shard, IPushGate next, TimeProvide
 
     public bool IsPushing => Volatile.Read(ref _pushes) > 0;
 
+    /// <summary>Whether this node certainly still owns the shard.</summary>
+    public bool IsShardHeld => shard.IsHeld;
+
     public SharedState Shared => next.Shared;
 
     public bool IsOpen => !_isShut && shard.IsHeld && next.IsOpen && (Volatile.Read(ref _drain) is not { } drain

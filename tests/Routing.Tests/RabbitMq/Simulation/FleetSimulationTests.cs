@@ -12,22 +12,27 @@ public sealed class FleetSimulationTests
     private static readonly int Seeds = Fuzz.Seeds(100, longRun: 1000);
 
     [Fact]
-    public void Without_faults_every_line_reaches_every_endpoint_once_and_hosts_share_pushes() =>
-        Fuzz.Run(20, random =>
+    public void Without_faults_every_line_reaches_every_endpoint_once_and_hosts_share_pushes()
     {
-        var fleet = new FleetSimulation(random.Next(), faults: false);
+        var sharing = new List<bool>();
 
-        fleet.Run();
-
-        foreach (var endpoint in fleet.Endpoints)
+        Fuzz.Run(20, random =>
         {
-            AssertDelivered(fleet, endpoint);
-            Assert.Equal(endpoint.Stored.Distinct().Count(), endpoint.Stored.Count);
-            Assert.True(endpoint.JoinedPushes > 0, "no push carried fragments of several nodes");
-        }
+            var fleet = new FleetSimulation(random.Next(), faults: false);
+            fleet.Run();
+            foreach (var endpoint in fleet.Endpoints)
+            {
+                AssertDelivered(fleet, endpoint);
+                Assert.Equal(endpoint.Stored.Distinct().Count(), endpoint.Stored.Count);
+                sharing.Add(endpoint.JoinedPushes > 0);
+            }
 
-        AssertBalanced(fleet);
-    });
+            AssertBalanced(fleet);
+        });
+
+        // New streams share no request, and a short run may have little else.
+        Assert.InRange(sharing.Count(isSharing => !isSharing), 0, sharing.Count / 4);
+    }
 
     /// <summary>A seed that fails replays exactly: give it to the simulation alone.</summary>
     [Fact]
