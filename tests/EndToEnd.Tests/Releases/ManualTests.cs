@@ -90,6 +90,8 @@ public sealed partial class ManualTests
     private static bool IsPromisedField((string Question, string Field) item)
     {
         var name = item.Field.Split(' ')[0].Split('.')[^1].TrimEnd('[', ']');
+        // This forecast has a value only while the spool grows, so the two nodes need not both show one.
+        if (name == "spool_full_in_seconds") return false;
         return !item.Question.StartsWith("/api/v1/", StringComparison.Ordinal) || Names.Contains(name);
     }
 

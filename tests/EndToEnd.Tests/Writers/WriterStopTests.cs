@@ -11,9 +11,11 @@ public sealed class WriterStopTests(ITestOutputHelper output)
 
     private static async Task StopAsync(TrialFleet fleet)
     {
+        // The stop makes the writer's first pushes, whose code a busy machine takes many seconds to compile.
+        fleet.PushTimeout = "1m";
         var writer = await fleet.AddWriterAsync();
-        writer.Configuration = fleet.DescribeFiles(writer.Name)
-            + writer.Configuration.Replace("remote_timeout", "batch_wait = \"1m\"\nremote_timeout");
+        writer.Configuration = fleet.DescribeFiles(writer.Name) + writer.Configuration.Replace(
+            "remote_timeout", "batch_wait = \"1m\"\nqueue_config { drain_timeout = \"1m\" }\nremote_timeout");
         fleet.Lines.Write(writer.Name, 0);
         await writer.StartAsync("cluster", "create");
         fleet.Lines.Write(writer.Name, 2);

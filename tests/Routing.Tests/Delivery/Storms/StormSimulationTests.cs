@@ -44,7 +44,7 @@ public sealed class StormSimulationTests
             host.UsesFormerNames = true;
             host.Shards = 1 + random.Next(2);
             host.Spool.Committing = async _ => await fleet.World.WaitAsync(random.Next(20) / 1000.0);
-            if (random.Next(3) == 0) host.Spool.BytesMax = 400 * 1024;
+            if (random.Next(3) == 0) host.Spool.BytesMax = 320 * 1024;
         }
 
         return fleet;
