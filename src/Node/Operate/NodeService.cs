@@ -163,9 +163,10 @@ internal sealed class NodeService(
         var selector = LogFilter.Parse(wanted.Selector);
         var counts = await spool.CountStreamsAsync(wanted.Since, cancel);
         var (labels, sets) = (new List<Label>(), new LabelSets());
-        var streams = counts.Streams.Where(stream =>
+        // A stream with an invalid label name counts as one without labels, so an audit of all streams includes it.
+        var streams = counts.Streams.Where(stream => selector.MatchesLabels(
             LabelText.TryParse(Encoding.UTF8.GetBytes(stream.Labels), labels, out _)
-            && selector.MatchesLabels(sets.Of(CollectionsMarshal.AsSpan(labels)))).ToList();
+                ? sets.Of(CollectionsMarshal.AsSpan(labels)) : sets.Empty)).ToList();
         var letters = wanted.WithDeadLetters
             ? await DeadLetterCounts.ReadAsync(spool, streams, wanted.Since, cancel) : null;
         return Answer(counts with

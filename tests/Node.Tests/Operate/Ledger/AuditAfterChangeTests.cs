@@ -1,6 +1,8 @@
 using Weir.Node.Deliver.Destinations;
 using Weir.Node.Tests.Deliver.Store;
 using Weir.Node.Tests.Fleet.Cluster;
+using Weir.Protocol.Batches;
+using Weir.Protocol.Time;
 using Weir.Routing.Delivery.Lanes;
 using Weir.Routing.Foundation.Ports;
 using Weir.Support;
@@ -52,6 +54,29 @@ public sealed class AuditAfterChangeTests : OperatorTrial
 
         Assert.Equal((expected, ""), (code, Errors.ToString()));
         Assert.Contains(text, Output.ToString());
+    }
+
+    [Fact]
+    public async Task Lines_with_an_invalid_label_name_are_named()
+    {
+        await using var store = await StoreServer.StartAsync();
+        await using var rig = await ClusterRig.StartAsync();
+        using var push = CreatePush(store);
+        using var query = CreateQuery(store);
+        await ApplyAsync(rig, "store:3100", "a", push, query);
+        await SendAsync(rig, "1");
+        using var inlet = rig.Delivery.ReceiverOf(ClusterRig.Destination).Open();
+        var batch = new LogBatch(256, 8);
+        batch.Checkpoint = rig.Delivery.Positions.Begin(new(new SourceKey("loki.source.file.odd", "a"), 1, ""));
+        var now = UnixNanoseconds.Of(TimeProvider.System.GetUtcNow());
+        batch.Add(now, new LabelSets().Of([new Label("app.name", "shop")]), "odd"u8, 0);
+        await inlet.SendAsync(batch, default);
+        await rig.UntilAsync("/api/v1/deadletters", letters => letters.GetArrayLength() > 0);
+
+        var code = await AuditAsync(rig);
+
+        Assert.Equal(2, code);
+        Assert.Contains("1 line with an invalid label name", Errors.ToString());
     }
 
     [Fact]
