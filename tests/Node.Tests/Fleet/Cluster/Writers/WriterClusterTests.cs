@@ -55,16 +55,7 @@ public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
         await UpAsync(cluster);
 
         _time.Advance(TimeSpan.FromMinutes(10));
-        var looks = _looks;
-        await Signals.PollAsync("it has looked for other writers twice", () =>
-        {
-            // With the writer's own address, which it does not call.
-            cluster.Introductions.Answer(new Introduction
-            {
-                Id = "a", Address = cluster.Self.Address, ActorAddress = "a", Members = { "a", "b" },
-            });
-            return _looks >= looks + 2;
-        });
+        await LookTwiceAsync(cluster);
 
         Assert.Single(_starts);
     }
@@ -88,8 +79,28 @@ public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
         Assert.Equal("up", Assert.Single(cluster.ReadMembership().Members).Status);
     }
 
-    private static Task UpAsync(WriterCluster cluster) =>
-        Signals.PollAsync("the writer is up", () => cluster.ReadMembership().Members is [{ Status: "up" }]);
+    /// <summary>Waits until the join loop has seen that the writer is up, and so no longer has a time limit.</summary>
+    private async Task UpAsync(WriterCluster cluster)
+    {
+        await Signals.PollAsync("the writer is up",
+            () => cluster.Members.Count == 1 && cluster.ReadMembership().Members is [{ Status: "up" }]);
+        await LookTwiceAsync(cluster);
+    }
+
+    /// <summary>Makes the join loop run one whole round.</summary>
+    private Task LookTwiceAsync(WriterCluster cluster)
+    {
+        var looks = _looks;
+        return Signals.PollAsync("it has looked for other writers twice", () =>
+        {
+            // With the writer's own address, which it does not call.
+            cluster.Introductions.Answer(new Introduction
+            {
+                Id = "a", Address = cluster.Self.Address, ActorAddress = "a", Members = { "a", "b" },
+            });
+            return _looks >= looks + 2;
+        });
+    }
 
     /// <param name="stuckSystems">So many of its first actor systems ignore every request to join.</param>
     private WriterCluster Start(int stuckSystems)
