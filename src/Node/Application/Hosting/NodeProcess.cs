@@ -274,6 +274,7 @@ internal sealed class NodeProcess(
         _unready = "the listeners are not open yet";
         await node.Graph.WaitForListenersAsync(stop).WaitAsync(ListenersWaitMax, _time, stop)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        node.Cluster.Participation.Presence.ListSelf();
         _unready = "";
         _manager.PublishAddress(address);
         _manager.Ready();

@@ -17,6 +17,7 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
     private readonly long _startedAt = time.GetTimestamp();
     private long _sequence;
     private long _describedAt; // when the state was last built; 0 for never
+    private volatile bool _hasPublished;
     private volatile bool _isDraining;
     private volatile bool _isOutdated; // something has changed since the state was last built
 
@@ -64,6 +65,7 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         await _turn.EnterAsync(0, cancel);
         try
         {
+            _hasPublished = true;
             await link.SendAsync(null, new NodeMessage { State = Describe() }, cancel);
         }
         finally
@@ -79,7 +81,16 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         {
             // In a cluster, the publishing loop refreshes the state often enough.
             var isRecent = HasOthers || time.GetElapsedTime(_describedAt) < MembershipLimits.PublishGapMin;
-            if (_describedAt == 0 || (isRecent && !_isOutdated)) return;
+            if (_describedAt != 0 && (!isRecent || _isOutdated)) ListSelf();
+        }
+    }
+
+    /// <summary>Puts this node's current state into <see cref="Members"/>, and sends nothing. A node calls it before it
+    /// says that it is ready, because its first published state takes a moment to come back.</summary>
+    internal void ListSelf()
+    {
+        lock (_gate)
+        {
             var message = link.Sign(new NodeMessage { State = Describe() });
             members.Take(message, message.CalculateSize());
         }
@@ -102,7 +113,7 @@ public sealed class Presence(NodeLink link, Members members, Func<NodeState> des
         try
         {
             // Publish a state first if there was none: other nodes ignore the goodbye of an unknown node.
-            if (_describedAt == 0) await PublishAsync(late.Token);
+            if (!_hasPublished) await PublishAsync(late.Token);
             await link.SendAsync(null, new NodeMessage { Goodbye = new Goodbye() }, late.Token);
         }
         catch (OperationCanceledException)

@@ -1,5 +1,7 @@
 using Google.Protobuf;
 using Weir.Protocol.Cluster;
+using Weir.Routing.Cluster;
+using Weir.Routing.Cluster.Membership;
 
 namespace Weir.Routing.Tests.Cluster.Membership;
 
@@ -35,6 +37,19 @@ public sealed class PresenceTests
         Assert.Equal("a:Alive", a.Seen);
         Assert.Equal("a", a.Writers);
     });
+
+    [Fact]
+    public void A_node_can_list_itself_before_it_takes_part()
+    {
+        var self = new NodeSelf("a", "host-a", ["agent"], "1.2.3", _rig.Time.GetUtcNow());
+        var parts = new ParticipationParts(self, null, () => new NodeState(), null!, new(_rig.Time), new(_rig.Time));
+        var node = new Participation(parts, _rig.Events, _rig.Time, new Random(1));
+        Assert.Empty(node.Members.All);
+
+        node.Presence.ListSelf();
+
+        Assert.Equal(["a"], node.Members.Names.Find("host-a"));
+    }
 
     [Fact]
     public void A_node_without_a_cluster_describes_itself_when_somebody_asks() => _rig.Run(async () =>
