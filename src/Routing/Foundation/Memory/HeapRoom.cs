@@ -24,6 +24,9 @@ internal sealed class HeapRoom(long heapBytes)
 
     private long _keptBytes;
 
+    /// <summary>The room of this process, for limits that keep no memory.</summary>
+    public static HeapRoom OfProcess => field ??= new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
     public long BytesMax { get; } = Math.Max((long)(heapBytes * RoomShare) - IdleBytes, heapBytes / 2);
 
     /// <summary>The memory of all tenants, connections and scraped series. They share the room, because one node

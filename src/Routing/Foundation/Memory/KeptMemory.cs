@@ -5,6 +5,8 @@ namespace Weir.Routing.Foundation.Memory;
 /// connections in one component does not stop the others.</param>
 internal sealed class KeptMemory(HeapRoom room, long guaranteedBytes)
 {
+    public HeapRoom Room => room;
+
     public long Bytes { get; private set; }
 
     /// <returns>False, with nothing changed, if the room is full.</returns>

@@ -23,6 +23,28 @@ internal static class MemoryCosts
 
     public const int ScrapedSeries = 320;
 
+    /// <summary>One byte of the name and labels of a single scraped series: in the response, as text, encoded, and in
+    /// the requests of its sample and its staleness marker.</summary>
+    public const int SeriesByte = 9;
+
+    /// <summary>One byte of a file or response that is read whole: in a buffer that doubles, and as UTF-16.</summary>
+    public const int TextByte = 6;
+
+    /// <summary>One byte of a list of targets in JSON: as text, parsed, and in its targets.</summary>
+    public const int JsonTargetsByte = 16;
+
+    public const int YamlTargetsByte = 40;
+
+    /// <summary>A target of such a list, with its copies in the components that use it.</summary>
+    public const int ListedTarget = 1536;
+
+    /// <summary>What each label of its group adds to a listed target.</summary>
+    public const int ListedLabel = 96;
+
+    /// <summary>One byte that is fetched from Kafka. librdkafka decompresses a whole response at once, outside the heap
+    /// but within the memory limit, and adds about 400 bytes to each message.</summary>
+    public const int FetchedByte = 128;
+
     /// <summary>A pushed series in the caches of its receiver, of a relabeling component and of its destination. It is
     /// twice the measured figure, so that caches leave half of the room to requests.</summary>
     public const int CachedSeries = 1300;
@@ -41,6 +63,9 @@ internal static class MemoryCosts
 
     /// <summary>A stream of a push to the embedded store, beside its labels: its rows and their summaries.</summary>
     public const int StoredStream = 1024;
+
+    /// <summary>One byte of the lines that the embedded store merges into a block.</summary>
+    public const int MergedByte = 6;
 
     /// <summary>One byte of an entry that is larger than a batch. It is in its batch, in a fragment before and after
     /// compression, in the spool's transaction and in a request.</summary>

@@ -2,16 +2,20 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Weir.Node.OperatingSystem.Http.Clients;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Collect.Sources.Kafka;
 
 /// <summary>The librdkafka properties and the timing of a consumer group member.</summary>
-internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, string?> environment)
+internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, string?> environment, HeapRoom room)
 {
-    /// <summary>Maximum size of a fetch response, and of librdkafka's message queue. A single larger producer batch is
-    /// still read.</summary>
+    /// <summary>Maximum size of a fetch response, and of librdkafka's message queue. A small heap lowers the
+    /// former. A single larger producer batch is still read.</summary>
     private const int FetchBytesMax = 4 * 1024 * 1024;
+
+    /// <summary>The most of one partition in a fetch response, as librdkafka's default.</summary>
+    private const int PartitionBytesMax = 1024 * 1024;
 
     // Where the Debian and Red Hat families keep trusted certificates.
     private const string RootFolders = "/etc/ssl/certs:/etc/pki/tls/certs";
@@ -34,6 +38,7 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
     public Dictionary<string, string> ToProperties(bool commits)
     {
         var (tls, sasl) = (options.Authentication.UsedTls, options.Authentication.UsedSasl);
+        var fetchBytes = room.Fit(FetchBytesMax, MemoryCosts.FetchedByte).Value;
         var properties = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["bootstrap.servers"] = string.Join(',', options.Brokers),
@@ -54,7 +59,10 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
             ["isolation.level"] = "read_uncommitted",
             ["check.crcs"] = "true",
             ["fetch.wait.max.ms"] = Text(Turn),
-            ["fetch.max.bytes"] = Text(FetchBytesMax),
+            ["fetch.max.bytes"] = Text(fetchBytes),
+            ["max.partition.fetch.bytes"] = Text(Math.Min(fetchBytes, PartitionBytesMax)),
+            // This limits only requests, but librdkafka rejects a value above fetch.max.bytes.
+            ["message.max.bytes"] = Text(fetchBytes),
             ["queued.max.messages.kbytes"] = Text(FetchBytesMax / 1024),
             // Fetch again 50 ms after the queue was full. The default of one second would limit throughput to one full
             // queue per second.

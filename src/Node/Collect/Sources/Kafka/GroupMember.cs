@@ -30,7 +30,7 @@ internal sealed class GroupMember : IDisposable
     public GroupMember(KafkaContext context, KafkaSourceOptions options, CancellationToken cancel)
     {
         (_context, _cancel) = (context, cancel);
-        _settings = new ClientSettings(options, context.Environment);
+        _settings = new ClientSettings(options, context.Environment, context.Host.Events.Memory.Room);
         _health = new KafkaHealth(context, options);
         _topics = new TopicChoice(options, _health, context.Host.Time, _settings.Heartbeat);
         _certificates = options.Authentication.UsedTls is { } tls ? TlsMaterial.Watch(tls) : null;
