@@ -15,8 +15,6 @@ internal sealed class LineSelection(bool isForward, int limit)
     /// <summary>The size limit for the lines of one response, in bytes.</summary>
     public const int BytesMax = 64 * 1024 * 1024;
 
-    private static readonly HeapRoom OwnRoom = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
-
     private readonly SortedSet<Selected> _kept = new(Comparer<Selected>.Create(
         (one, other) =>
             one.Rank != other.Rank ? one.Rank.CompareTo(other.Rank) : one.Arrival.CompareTo(other.Arrival)));
@@ -27,7 +25,7 @@ internal sealed class LineSelection(bool isForward, int limit)
     private long _bytes;
 
     /// <summary>The room of the heap, which can lower <see cref="BytesMax"/>.</summary>
-    public HeapRoom Room { get; init; } = OwnRoom;
+    public HeapRoom Room { get; init; } = HeapRoom.OfProcess;
 
     public bool IsForward => isForward;
 

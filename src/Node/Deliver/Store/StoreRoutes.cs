@@ -84,12 +84,7 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
             var tenant = TenantOf(context);
             if (!IsTenant(tenant)) throw new PushException("X-Scope-OrgID is not a valid tenant");
             using var share = _budget.Open(BodyMax);
-            var body = await PushReader.ReadAsync(context, BodyMax, share, context.RequestAborted);
-            var isJson = context.Request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
-                ?? false;
-            share.Add((long)DecodedCopies * (isJson ? body.Length : PushDecoder.UnpackedLength(body.Span)));
-            var decoder = new PushDecoder(labelSets, share);
-            var push = isJson ? decoder.DecodeJson(body.Span) : decoder.DecodeProtobuf(body);
+            var push = await ReadPushAsync(context, share);
             if (push.Entries > 0) _tails.Publish(tenant, store.Add(tenant, push), push);
             context.Response.Headers[PushAnswer.AllStreamsHeader] = "1";
             if (push.Refusal.Length > 0) await LokiAnswer.RefuseAsync(context, push.Refusal);
@@ -115,6 +110,23 @@ internal sealed class StoreRoutes(LogStore store, LabelSets labelSets, TimeProvi
         catch (DatabaseException failed)
         {
             await AdminServer.TextAsync(context, StatusCodes.Status500InternalServerError, failed.Message);
+        }
+    }
+
+    private async Task<DecodedPush> ReadPushAsync(HttpContext context, PushShare share)
+    {
+        try
+        {
+            var body = await PushReader.ReadAsync(context, BodyMax, share, context.RequestAborted);
+            var isJson = context.Request.ContentType?.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
+                ?? false;
+            share.Add((long)DecodedCopies * (isJson ? body.Length : PushDecoder.UnpackedLength(body.Span)));
+            var decoder = new PushDecoder(labelSets, share);
+            return isJson ? decoder.DecodeJson(body.Span) : decoder.DecodeProtobuf(body);
+        }
+        catch (OutOfMemoryException)
+        {
+            throw share.ExplainFailedAllocation();
         }
     }
 

@@ -8,6 +8,10 @@ namespace Weir.Node.Deliver.Store;
 /// <summary>Writes entries in the JSON format of Loki's query API.</summary>
 internal static class StreamJson
 {
+    /// <summary>A long line is written in segments, because the writer reserves up to 18 bytes for each character of a
+    /// call.</summary>
+    private const int SegmentChars = 16 * 1024;
+
     /// <summary>Writes entries of one stream as an element of a <c>streams</c> result.</summary>
     /// <param name="isCategorized">Whether metadata and extracted labels are written with each line, instead of with
     /// the stream.</param>
@@ -27,7 +31,7 @@ internal static class StreamJson
 
             json.WriteStartArray();
             json.WriteStringValue(entry.Timestamp.ToString(CultureInfo.InvariantCulture));
-            json.WriteStringValue(entry.Line);
+            WriteLine(json, entry.Line);
             if (isCategorized)
             {
                 json.WriteStartObject();
@@ -41,6 +45,13 @@ internal static class StreamJson
 
         json.WriteEndArray();
         json.WriteEndObject();
+    }
+
+    private static void WriteLine(Utf8JsonWriter json, ReadOnlySpan<char> line)
+    {
+        for (; line.Length > SegmentChars; line = line[SegmentChars..])
+            json.WriteStringValueSegment(line[..SegmentChars], isFinalSegment: false);
+        json.WriteStringValueSegment(line, isFinalSegment: true);
     }
 
     private static Dictionary<string, string> LabelsOf(FoundEntry entry, Category category) => entry.Labels

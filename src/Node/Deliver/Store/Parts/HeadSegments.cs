@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Memory;
+
 namespace Weir.Node.Deliver.Store.Parts;
 
 /// <summary>Divides the pushes of each tenant into segments, each of which is later merged into one block. A segment is
@@ -39,7 +41,8 @@ internal sealed class HeadSegments(StoreLimits limits, Action<HeadSegment> opene
     public void Seal(HeadSegment segment)
     {
         if (segment.State != SegmentState.Open) return;
-        segment.State = segment.Unpacked > StoreLimits.MergedBytesMax ? SegmentState.Unmergeable : SegmentState.Sealed;
+        var limit = HeapRoom.OfProcess.Fit(StoreLimits.MergedBytesMax, MemoryCosts.MergedByte);
+        segment.State = segment.Unpacked > limit.Value ? SegmentState.Unmergeable : SegmentState.Sealed;
         segment.Rows.TrimExcess();
         _open.Remove(segment.Tenant);
         _openBytes -= segment.Bytes;
