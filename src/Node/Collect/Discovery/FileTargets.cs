@@ -87,6 +87,7 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
             catch (ComponentException unusable)
             {
                 problem = unusable.Message;
+                if (unusable.Fault is { } limit) Host.ReportLimit(limit);
                 if (!IsDeleted(file) && _known.TryGetValue(file, out var last)) found[file] = last;
             }
         }

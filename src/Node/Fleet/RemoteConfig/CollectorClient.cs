@@ -5,6 +5,7 @@ using Weir.Node.OperatingSystem.Polling;
 using Weir.Protocol.Collectors;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Foundation.Faults;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
@@ -93,7 +94,8 @@ internal sealed class CollectorClient(TimeProvider time) : IDisposable
             using var answer = await _client.Of(UserInfo.Into(options.Client, url))
                 .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, either.Token);
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
-            var bytes = await FileContent.ReadAsync($"the response from {shown}", body, either.Token);
+            var bytes = await FileContent.ReadAsync(
+                $"the response from {shown}", body, HeapRoom.OfProcess, either.Token);
             return read(answer, bytes);
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException)

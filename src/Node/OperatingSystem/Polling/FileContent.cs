@@ -1,4 +1,5 @@
 using Weir.Routing.Configuration.Diagnostics;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
@@ -20,16 +21,24 @@ internal static class FileContent
         SourceFile.Decode(path, await ReadBytesAsync(path, cancel));
 
     /// <summary>Reads a stream to its end.</summary>
-    /// <exception cref="ComponentException">The stream is longer than <see cref="BytesMax"/>.</exception>
-    public static async ValueTask<byte[]> ReadAsync(string name, Stream stream, CancellationToken cancel)
+    /// <param name="room">Can lower <see cref="BytesMax"/>.</param>
+    /// <exception cref="ComponentException">The stream is too long.</exception>
+    public static async ValueTask<byte[]> ReadAsync(
+        string name, Stream stream, HeapRoom room, CancellationToken cancel)
     {
-        using var content = new MemoryStream(stream.CanSeek ? (int)Math.Min(stream.Length, BytesMax) : 0);
+        var limit = room.Fit(BytesMax, MemoryCosts.TextByte);
+        using var content = new MemoryStream(stream.CanSeek ? (int)Math.Min(stream.Length, limit.Value) : 0);
         var buffer = new byte[64 * 1024];
         int read;
         while ((read = await stream.ReadAsync(buffer, cancel)) > 0)
         {
+            if (content.Length + read > limit.Value)
+            {
+                throw limit.IsLowered ? new ComponentException(limit.CreateFault($"bytes of {name}", "it is not read"))
+                    : new ComponentException($"{name} has more than {BytesMax} bytes");
+            }
+
             content.Write(buffer, 0, read);
-            if (content.Length > BytesMax) throw new ComponentException($"{name} has more than {BytesMax} bytes");
         }
 
         return content.Length == content.Capacity ? content.GetBuffer() : content.ToArray();
@@ -41,7 +50,7 @@ internal static class FileContent
         {
             await using var file = new FileStream(
                 path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, 4096, useAsync: true);
-            return await ReadAsync(path, file, cancel);
+            return await ReadAsync(path, file, HeapRoom.OfProcess, cancel);
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -180,7 +180,8 @@ internal static class RejectionFaults
 
     public static readonly FaultKind Retried = new("rejected.retried", FaultLevel.Note)
     {
-        Meaning = "Entries were rejected in the last hour, and Weir has sent them again.",
+        Meaning = "Entries were rejected in the last hour, and Weir has sent them again. An entry counts each "
+            + "time that it was sent again.",
         Cause = "{count:entry was|entries were} sent again, because {cause}",
         Remedy = "none is needed; `weir audit` compares the delivered lines with Loki",
         Runbook = Section,
@@ -190,8 +191,8 @@ internal static class RejectionFaults
     {
         Meaning = "Entries that were rejected more than five minutes ago wait for an operator.",
         Cause = "{count:dead letter} with entries that endpoints permanently rejected",
-        Remedy = "`weir deadletters` lists them with the reasons; `weir deadletters resend --all` sends them again, "
-            + "`weir deadletters discard --all` deletes them",
+        Remedy = "`weir deadletters` lists them with the reasons; once those are fixed, "
+            + "`weir deadletters resend --all` sends them again, or `weir deadletters discard --all` deletes them",
         Runbook = Section,
     };
 }

@@ -34,7 +34,7 @@ internal static class ScrapeFaults
 
     public static readonly FaultKind TooLarge = new("scrape.too_large", FaultLevel.Warning)
     {
-        Meaning = "A response exceeds body_size_limit or sample_limit.",
+        Meaning = "A response exceeds body_size_limit, sample_limit, or what fits into Weir's memory.",
         Cause = "a target cannot be scraped: {subject}: {error}",
         Remedy = "raise the limit, or expose fewer series",
     };

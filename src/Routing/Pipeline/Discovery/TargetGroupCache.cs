@@ -3,8 +3,12 @@ using System.IO.Hashing;
 namespace Weir.Routing.Pipeline.Discovery;
 
 /// <summary>The targets of one group in a document.</summary>
+/// <param name="Targets">Null if they did not fit into the memory.</param>
 /// <param name="UnknownKey">A key of the group that was ignored, or null.</param>
-internal sealed record TargetGroup(IReadOnlyList<IReadOnlyDictionary<string, string>> Targets, string? UnknownKey);
+/// <param name="Count">The number of its targets.</param>
+/// <param name="Bytes">The memory that they take.</param>
+internal sealed record TargetGroup(
+    IReadOnlyList<IReadOnlyDictionary<string, string>>? Targets, string? UnknownKey, int Count, long Bytes);
 
 /// <summary>Remembers the groups of the last version of one JSON document, so that the next version costs only its
 /// changed groups. Unchanged targets stay the same objects, which later components compare by reference. Not
@@ -19,7 +23,8 @@ public sealed class TargetGroupCache
     {
         var hash = XxHash128.HashToUInt128(json);
         if (!_last.TryGetValue(hash, out var group)) group = read();
-        return _current[hash] = group;
+        if (group.Targets is not null) _current[hash] = group;
+        return group;
     }
 
     /// <summary>Forgets the groups that the version which has just been read no longer has.</summary>

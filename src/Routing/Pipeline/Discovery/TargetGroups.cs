@@ -2,43 +2,52 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using Weir.Routing.Configuration.Library;
 using Weir.Routing.Configuration.Values;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Text;
+using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Routing.Pipeline.Discovery;
 
 /// <summary>Parses lists of targets in the format of Prometheus' file and HTTP discovery: <c>[{"targets":
 /// ["host:port"], "labels": {…}}]</c>, in JSON or YAML.</summary>
-public static class TargetGroups
+internal static class TargetGroups
 {
     private const string Address = "__address__";
+
+    private const string NotRead = "the list is not read";
 
     private const char ByteOrderMark = '\uFEFF';
 
     private static readonly string[] Keys = ["targets", "labels"];
 
-    /// <summary>Parses a list of target groups in JSON.</summary>
     /// <param name="extra">A label to add to every target, which says where the target comes from.</param>
     /// <param name="targets">The targets, each with its address and its group's labels. Empty after an error.</param>
     /// <param name="problem">The error message, or "" on success.</param>
-    public static bool TryReadJson(
-        string text, (string Name, string Value) extra,
-        out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem) =>
-        TryRead(text, isYaml: false, extra, out targets, out problem, out _);
-
-    /// <inheritdoc cref="TryReadJson"/>
     /// <param name="warning">Describes input that was ignored, and how to fix it. Empty if nothing was ignored.</param>
     /// <param name="cache">Has the last version of the same document, with the same extra label.</param>
+    /// <param name="room">Null for that of the process.</param>
+    /// <exception cref="ComponentException">The list does not fit into the memory.</exception>
     public static bool TryRead(
         string text, bool isYaml, (string Name, string Value) extra,
         out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem, out string warning,
-        TargetGroupCache? cache = null)
+        TargetGroupCache? cache = null, HeapRoom? room = null)
     {
+        room ??= HeapRoom.OfProcess;
+        var size = room.Fit(text.Length, isYaml ? MemoryCosts.YamlTargetsByte : MemoryCosts.JsonTargetsByte);
+        if (size.IsLowered) throw new ComponentException(size.CreateFault("bytes of a target list", NotRead));
         try
         {
             text = text.TrimStart(ByteOrderMark);
-            var groups = isYaml ? ReadAll(AlloyYaml.Parse(text, asText: true), extra)
-                : ReadJson(text, extra, cache ?? new TargetGroupCache());
-            targets = [.. groups.SelectMany(group => group.Targets)];
+            var reading = new Reading(extra, room.BytesMax);
+            var groups = isYaml ? ReadAll(AlloyYaml.Parse(text, asText: true), reading)
+                : ReadJson(text, reading, cache ?? new TargetGroupCache());
+            if (reading.Bytes > reading.BytesMax)
+            {
+                var limit = room.Fit(reading.Targets, reading.Bytes / reading.Targets);
+                throw new ComponentException(limit.CreateFault("targets of a list", NotRead));
+            }
+
+            targets = [.. groups.SelectMany(group => group.Targets!)];
             problem = "";
             warning = DescribeUnknownKey(groups);
             if (isYaml) warning = YamlCharacters.Explain(text, warning);
@@ -52,26 +61,23 @@ public static class TargetGroups
         }
     }
 
-    private static List<TargetGroup> ReadAll(Value document, (string Name, string Value) extra)
-    {
-        var texts = new HashSet<string>(StringComparer.Ordinal);
-        return [.. ListOf(document, "the document").Select(group => ReadGroup(group, extra, texts))];
-    }
+    private static List<TargetGroup> ReadAll(Value document, Reading reading) =>
+        [.. ListOf(document, "the document").Select(group => ReadGroup(group, reading)).Select(reading.Count)];
 
     /// <summary>Converts one group at a time, because the values of a whole document take twenty times its
     /// size.</summary>
-    private static List<TargetGroup> ReadJson(string text, (string Name, string Value) extra, TargetGroupCache cache)
+    private static List<TargetGroup> ReadJson(string text, Reading reading, TargetGroupCache cache)
     {
         using var document = EncodingFunctions.ParseDocument(text, 0);
         var root = document.RootElement;
-        if (root.ValueKind != JsonValueKind.Array) return ReadAll(EncodingFunctions.ToValue(root, asText: true), extra);
-        var texts = new HashSet<string>(StringComparer.Ordinal);
+        if (root.ValueKind != JsonValueKind.Array)
+            return ReadAll(EncodingFunctions.ToValue(root, asText: true), reading);
         try
         {
             return
             [
                 .. root.EnumerateArray().Select(group => cache.GetOrAdd(JsonMarshal.GetRawUtf8Value(group),
-                    () => ReadGroup(EncodingFunctions.ToValue(group, asText: true), extra, texts))),
+                    () => ReadGroup(EncodingFunctions.ToValue(group, asText: true), reading))).Select(reading.Count),
             ];
         }
         finally
@@ -80,26 +86,27 @@ public static class TargetGroups
         }
     }
 
-    /// <param name="texts">The names and values so far. Targets mostly have the same ones, which they share.</param>
-    private static TargetGroup ReadGroup(Value element, (string Name, string Value) extra, HashSet<string> texts)
+    private static TargetGroup ReadGroup(Value element, Reading reading)
     {
-        if (element is NullValue) return new TargetGroup([], null); // Prometheus skips empty groups
+        if (element is NullValue) return new TargetGroup([], null, 0, 0); // Prometheus skips empty groups
         if (element is not ObjectValue group) throw Wrong("a group", "object", element);
-        var labels = LabelsOf(group).ConvertAll(label => (Name: Share(label.Name), Value: Share(label.Value)));
+        var labels = LabelsOf(group).ConvertAll(label => (reading.Share(label.Name), reading.Share(label.Value)));
+        var addresses = ListOf(group.TryGet("targets", out var given) ? given : null, "\"targets\"");
+        var bytes = addresses.Count * (MemoryCosts.ListedTarget + (long)labels.Count * MemoryCosts.ListedLabel);
+        // Beyond the limit, groups are only counted, so that the error can name the memory that the list needs.
+        if (reading.Bytes + bytes > reading.BytesMax) return new TargetGroup(null, null, addresses.Count, bytes);
         var found = new List<IReadOnlyDictionary<string, string>>();
-        foreach (var address in ListOf(group.TryGet("targets", out var given) ? given : null, "\"targets\""))
+        foreach (var address in addresses)
         {
             if (address is NullValue) continue;
             var target = new Dictionary<string, string>(labels.Count + 2, StringComparer.Ordinal);
             foreach (var (name, value) in labels) target[name] = value;
             target[Address] = TextOf(address) ?? throw Wrong("a target", "string", address);
-            target[extra.Name] = extra.Value;
+            target[reading.Extra.Name] = reading.Extra.Value;
             found.Add(target);
         }
 
-        return new TargetGroup(found, group.Names.FirstOrDefault(key => !Keys.Contains(key)));
-
-        string Share(string text) => !texts.Add(text) && texts.TryGetValue(text, out var known) ? known : text;
+        return new TargetGroup(found, group.Names.FirstOrDefault(key => !Keys.Contains(key)), addresses.Count, bytes);
     }
 
     private static string DescribeUnknownKey(List<TargetGroup> groups)
@@ -141,4 +148,24 @@ public static class TargetGroups
 
     private static FunctionException Wrong(string what, string expected, Value got) =>
         new(0, $"{what}: expected {expected}, got {got.TypeName}");
+
+    /// <summary>What the groups of one document share.</summary>
+    private sealed record Reading((string Name, string Value) Extra, long BytesMax)
+    {
+        private readonly HashSet<string> _texts = new(StringComparer.Ordinal);
+
+        public int Targets { get; private set; }
+
+        public long Bytes { get; private set; }
+
+        public TargetGroup Count(TargetGroup group)
+        {
+            Targets += group.Count;
+            Bytes += group.Bytes;
+            return group;
+        }
+
+        /// <summary>Targets mostly have the same names and values, so each is kept once.</summary>
+        public string Share(string text) => !_texts.Add(text) && _texts.TryGetValue(text, out var known) ? known : text;
+    }
 }

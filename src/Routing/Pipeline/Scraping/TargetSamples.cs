@@ -50,6 +50,13 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// off.</summary>
     private const int AbsentPart = 16;
 
+    /// <summary>A response of up to 1/16 of the room fits into the rest of the heap.</summary>
+    private const int FreePagePart = 16;
+
+    /// <summary>The room for each further byte of a response: its buffer, which has doubled until it fitted, and the
+    /// tables that grow while it is parsed.</summary>
+    private const int RoomPerPageByte = 4;
+
     /// <summary>How far in the future a timestamp may be, as in Prometheus. A sample from further ahead would make
     /// later samples out of order.</summary>
     private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(10);
@@ -66,6 +73,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private Dictionary<LabelSet, int>? _places; // table indexes by labels, built only if the scrape has new series
     private ScrapeCounts _counts;
     private long _now;
+    private long _pageBytes; // the part of the room that the response takes while it is parsed
     // the time of the previous scrape; a counter gets a zero sample at its start time only if it started later
     private long _before = rules.StartsAfter;
     private int _scrape;
@@ -82,6 +90,9 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// <summary>The number of series at which the room was full in this scrape; 0 if they have all fitted.</summary>
     internal int SeriesFitted { get; private set; }
 
+    /// <summary>The limit on the size of one series, if a series of this scrape has exceeded it.</summary>
+    internal MemoryLimit? SeriesSizeLimit { get; private set; }
+
     /// <summary>Whether the response has more samples than the limit allows.</summary>
     public bool HasTooMany { get; private set; }
 
@@ -93,8 +104,11 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     public ReadOnlySpan<byte> Expected => default;
 
     /// <param name="now">Milliseconds since the Unix epoch.</param>
-    public void Begin(long now)
+    /// <param name="pageBytes">The size of the response.</param>
+    public void Begin(long now, int pageBytes = 0)
     {
+        _pageBytes = Memory is null ? 0
+            : RoomPerPageByte * Math.Max(pageBytes - Memory.Room.BytesMax / FreePagePart, 0);
         if (_scrape > 0) _before = _now;
         _now = now;
         _scrape++;
@@ -104,7 +118,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         _places = null;
         Problem = "";
         HasTooMany = false;
-        SeriesFitted = 0;
+        (SeriesFitted, SeriesSizeLimit) = (0, null);
     }
 
     /// <inheritdoc/>
@@ -115,7 +129,13 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
         var at = _table.Find(sample.Series);
         if (_table.All[at].Labels is null)
         {
-            if (Memory?.TryResize((long)_table.Count * MemoryCosts.ScrapedSeries) == false)
+            if (Memory?.Room.Fit(sample.Series.Length, MemoryCosts.SeriesByte) is { IsLowered: true } size)
+            {
+                SeriesSizeLimit = size;
+                return Refuse("a series is larger than the memory limit allows");
+            }
+
+            if (Memory?.TryResize((long)_table.Count * MemoryCosts.ScrapedSeries + _pageBytes) == false)
             {
                 SeriesFitted = _table.Count;
                 return Refuse("the response has more series than the memory limit allows");

@@ -1,3 +1,5 @@
+using Weir.Routing.Foundation.Memory;
+using Weir.Routing.Pipeline.Components;
 using Weir.Routing.Pipeline.Discovery;
 
 namespace Weir.Routing.Tests.Pipeline.Discovery;
@@ -37,6 +39,30 @@ public sealed class TargetGroupsTests
     }
 
     [Theory]
+    [InlineData(false, 1, 600_000, "bytes of a target list")]
+    [InlineData(true, 1, 300_000, "bytes of a target list")]
+    [InlineData(false, 6000, 1, "targets of a list")]
+    [InlineData(true, 6000, 1, "targets of a list")]
+    public void A_list_that_does_not_fit_is_refused_and_is_read_with_more_memory(
+        bool isYaml, int count, int labelBytes, string limited)
+    {
+        var addresses = string.Join(',', Enumerable.Range(0, count).Select(i => $"\"h{i}\""));
+        var text = $$$"""[{"targets": [{{{addresses}}}], "labels": {"a": "{{{new string('x', labelBytes)}}}"}}]""";
+        var cache = new TargetGroupCache();
+
+        var fault = Assert.Throws<ComponentException>(() => Count(heapBytes: 16 << 20)).Fault!;
+
+        Assert.Equal(("component.memory_limit", limited), (fault.Code, fault.Subject));
+        Assert.Equal(count, Count(heapBytes: 32 << 20));
+
+        int Count(long heapBytes)
+        {
+            TargetGroups.TryRead(text, isYaml, From, out var targets, out _, out _, cache, new HeapRoom(heapBytes));
+            return targets.Count;
+        }
+    }
+
+    [Theory]
     [InlineData("[]", "")]
     [InlineData("[{\"targets\":[\"a:1\",\"b:2\"],\"labels\":{\"env\":\"dev\"}},{\"targets\":[\"c\"]}]",
         "__address__=a:1,env=dev | __address__=b:2,env=dev | __address__=c")]
@@ -61,7 +87,7 @@ public sealed class TargetGroupsTests
     [Fact]
     public void A_target_says_where_it_comes_from()
     {
-        TargetGroups.TryReadJson("[{\"targets\":[\"a\"]}]", From, out var targets, out _);
+        TargetGroups.TryRead("[{\"targets\":[\"a\"]}]", isYaml: false, From, out var targets, out _, out _);
 
         Assert.Equal("/f", Assert.Single(targets)["__meta_filepath"]);
     }

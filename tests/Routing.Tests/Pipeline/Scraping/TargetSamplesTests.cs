@@ -1,6 +1,7 @@
 using System.Text;
 using Weir.Protocol.Batches;
 using Weir.Protocol.Prometheus;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Scraping;
 using Weir.Support;
 
@@ -40,6 +41,27 @@ public sealed class TargetSamplesTests
 
             Assert.InRange(samples.SeriesKnown, 0, 3024);
         }
+    }
+
+    [Theory]
+    [InlineData(1, 900_000, true)]
+    [InlineData(1, 1_000_000, false)]
+    [InlineData(20_000, 1, true)]
+    [InlineData(20_000, 100, false)]
+    public void A_large_series_and_a_large_page_count_against_the_memory(int series, int labelBytes, bool fits)
+    {
+        var memory = new KeptMemory(new HeapRoom(heapBytes: 16 << 20), guaranteedBytes: 0);
+        var samples = new TargetSamples(_sets, _sets.Of([new Label("job", "j")]), new ScrapeRules()) { Memory = memory };
+        var value = new string('x', labelBytes);
+        var page = string.Concat(Enumerable.Range(0, series).Select(i => $"a{{b=\"{i}{value}\"}} 1\n"));
+
+        samples.Begin(++_now, page.Length);
+        Parse(samples, page);
+        _ = samples.HasTooMany ? samples.Fail() : samples.End();
+
+        Assert.Equal(fits ? series : 0, Take(samples).Count);
+        Assert.Equal(fits, samples is { SeriesSizeLimit: null, SeriesFitted: 0 });
+        Assert.Equal((long)samples.SeriesKnown * MemoryCosts.ScrapedSeries, memory.Bytes);
     }
 
     [Fact]

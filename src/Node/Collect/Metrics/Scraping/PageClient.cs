@@ -116,8 +116,9 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
             ? TooLarge(limit) : new PageAnswer(ExpositionFormat.Text, ScrapeFailure.None, "");
     }
 
-    private static PageAnswer TooLarge(long limit) => PageAnswer.Failed(
-        ScrapeFailure.BodySizeLimit, $"the response is larger than {new ByteSize(limit)}, the body_size_limit");
+    private static PageAnswer TooLarge(long limit, bool isLowered = false) => PageAnswer.Failed(
+        ScrapeFailure.BodySizeLimit, $"the response is larger than {new ByteSize(limit)}, "
+        + (isLowered ? "the most that the memory limit allows" : "the body_size_limit"));
 
     private async ValueTask<PageAnswer> AskServerAsync(
         ScrapeTarget target, ScrapeOptions options, TargetPage page, CancellationToken cancel)
@@ -130,7 +131,7 @@ internal sealed class PageClient(HttpClientOptions http, ExporterPages exporters
         await using var plain = isCompressed ? new GZipStream(body, CompressionMode.Decompress) : body;
         var limit = options.BodySizeLimit.Bytes > 0
             ? Math.Min(options.BodySizeLimit.Bytes, LimitMax) : TargetPage.BytesMax;
-        if (!await page.TryReadAsync(plain, limit, cancel)) return TooLarge(page.Limit.Value);
+        if (!await page.TryReadAsync(plain, limit, cancel)) return TooLarge(page.Limit.Value, page.Limit.IsLowered);
         var format = FormatOf(answer.Content.Headers.ContentType, options.ScrapeFallbackProtocol);
         if (format != ExpositionFormat.Protobuf && !page.Written.IsEmpty && page.Written[0] == (byte)'<')
             return PageAnswer.Failed(ScrapeFailure.Page,

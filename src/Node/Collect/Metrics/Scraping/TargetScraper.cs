@@ -162,7 +162,7 @@ internal sealed class TargetScraper(
             ? PageAnswer.Failed(ScrapeFailure.TargetLimit, job.Refusal)
             : await job.Client.FetchAsync(target, job.Options, page, cancel);
         _isFetching = false;
-        samples.Begin(at.ToUnixTimeMilliseconds());
+        samples.Begin(at.ToUnixTimeMilliseconds(), answer.Failure == ScrapeFailure.None ? page.Written.Length : 0);
         if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, target, at, samples);
         var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
         ReportMemoryLimits(page, answer, samples, counts);
@@ -270,6 +270,10 @@ internal sealed class TargetScraper(
         {
             var limit = _memory.DescribeLimit(samples.SeriesFitted, counts.Scraped, 2 * MemoryCosts.ScrapedSeries);
             host.ReportLimit(limit.CreateFault("series of a target", "its scrapes fail"));
+        }
+        else if (samples.SeriesSizeLimit is { } size)
+        {
+            host.ReportLimit(size.CreateFault("bytes of a series", "its target's scrapes fail"));
         }
         else if (answer.Failure == ScrapeFailure.BodySizeLimit && page.Limit.IsLowered)
         {

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using Weir.Node.OperatingSystem.Polling;
 using Weir.Routing.Configuration.Http;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Foundation.Text;
 using Weir.Routing.Pipeline.Components;
 
@@ -53,7 +54,8 @@ internal sealed class RemoteText(TimeProvider time) : IDisposable
             }
 
             await using var body = await answer.Content.ReadAsStreamAsync(either.Token);
-            var text = await FileContent.ReadAsync($"the response from {shown}", body, either.Token);
+            var text = await FileContent.ReadAsync(
+                $"the response from {shown}", body, HeapRoom.OfProcess, either.Token);
             return (Encoding.UTF8.GetString(text), answer.Headers.ETag?.ToString() ?? "");
         }
         catch (Exception fault) when (fault is HttpRequestException or IOException)
