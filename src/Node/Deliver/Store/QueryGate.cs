@@ -46,6 +46,12 @@ internal sealed class QueryGate(TimeProvider time)
             await AdminServer.TextAsync(context, StatusCodes.Status504GatewayTimeout,
                 $"the query took more than {TimeMax.TotalSeconds:0} s: use a shorter range, or fewer streams");
         }
+        catch (OutOfMemoryException) when (!context.Response.HasStarted)
+        {
+            // The limit on a result cannot foresee the buffers for stored lines of many MiB.
+            await AdminServer.TextAsync(context, StatusCodes.Status400BadRequest,
+                "the query needs more memory than the node has: select fewer lines, or raise Weir's memory limit");
+        }
         finally
         {
             context.RequestAborted = left;

@@ -35,4 +35,14 @@ public sealed class QueryGateTests
             [200, .. Enumerable.Repeat(504, QueryGate.AdmittedMax - 1), 429],
             contexts.Select(context => context.Response.StatusCode));
     }
+
+    [Fact]
+    public async Task A_query_that_runs_out_of_memory_is_refused()
+    {
+        var context = new DefaultHttpContext();
+
+        await new QueryGate(new ManualTime()).RunAsync(context, _ => throw new InsufficientMemoryException());
+
+        Assert.Equal(400, context.Response.StatusCode);
+    }
 }

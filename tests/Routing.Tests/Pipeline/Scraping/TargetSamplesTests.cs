@@ -51,7 +51,8 @@ public sealed class TargetSamplesTests
     public void A_large_series_and_a_large_page_count_against_the_memory(int series, int labelBytes, bool fits)
     {
         var memory = new KeptMemory(new HeapRoom(heapBytes: 16 << 20), guaranteedBytes: 0);
-        var samples = new TargetSamples(_sets, _sets.Of([new Label("job", "j")]), new ScrapeRules()) { Memory = memory };
+        var target = _sets.Of([new Label("job", "j")]);
+        var samples = new TargetSamples(_sets, target, new ScrapeRules()) { Memory = memory };
         var value = new string('x', labelBytes);
         var page = string.Concat(Enumerable.Range(0, series).Select(i => $"a{{b=\"{i}{value}\"}} 1\n"));
 
