@@ -37,7 +37,9 @@ public sealed class FileWatchesTests : IDisposable
         Write("first");
 
         await allTold.Task.WaitAsync(Signals.Patience);
-        Assert.Equal(FileWatches.ToldAtOnceMax, await renamed.Task.WaitAsync(Signals.Patience));
+        // The close of "first" can be read after its write, and then takes one turn of the round.
+        var before = await renamed.Task.WaitAsync(Signals.Patience);
+        Assert.InRange(before, FileWatches.ToldAtOnceMax - 1, FileWatches.ToldAtOnceMax);
     }
 
     [Fact]
