@@ -73,7 +73,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     private Dictionary<LabelSet, int>? _places; // table indexes by labels, built only if the scrape has new series
     private ScrapeCounts _counts;
     private long _now;
-    private long _pageBytes; // the part of the room that the response takes while it is parsed
+    private long _pageBytes;
     // the time of the previous scrape; a counter gets a zero sample at its start time only if it started later
     private long _before = rules.StartsAfter;
     private int _scrape;
@@ -107,8 +107,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// <param name="pageBytes">The size of the response.</param>
     public void Begin(long now, int pageBytes = 0)
     {
-        _pageBytes = Memory is null ? 0
-            : RoomPerPageByte * Math.Max(pageBytes - Memory.Room.BytesMax / FreePagePart, 0);
+        _pageBytes = pageBytes;
         if (_scrape > 0) _before = _now;
         _now = now;
         _scrape++;
@@ -135,7 +134,7 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
                 return Refuse("a series is larger than the memory limit allows");
             }
 
-            if (Memory?.TryResize((long)_table.Count * MemoryCosts.ScrapedSeries + _pageBytes) == false)
+            if (!TryKeepSeries())
             {
                 SeriesFitted = _table.Count;
                 return Refuse("the response has more series than the memory limit allows");
@@ -273,6 +272,20 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     internal void MarkStale(List<LabelSet> series, long now)
     {
         foreach (var labels in series) BatchWithRoom().Add(labels, now, SampleNumber.Stale);
+    }
+
+    /// <summary>Describes the limit at <see cref="SeriesFitted"/>, with the memory for the whole response.</summary>
+    internal MemoryLimit DescribeSeriesLimit()
+    {
+        var limit = Memory!.DescribeLimit(SeriesFitted, _counts.Scraped, 2 * MemoryCosts.ScrapedSeries);
+        return limit with { OtherBytes = limit.OtherBytes + RoomPerPageByte * _pageBytes };
+    }
+
+    private bool TryKeepSeries()
+    {
+        if (Memory is null) return true;
+        var page = RoomPerPageByte * Math.Max(_pageBytes - Memory.Room.BytesMax / FreePagePart, 0);
+        return Memory.TryResize((long)_table.Count * MemoryCosts.ScrapedSeries + page);
     }
 
     private void ForgetAbsent()

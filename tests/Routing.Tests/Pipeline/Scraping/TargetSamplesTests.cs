@@ -63,6 +63,7 @@ public sealed class TargetSamplesTests
         Assert.Equal(fits ? series : 0, Take(samples).Count);
         Assert.Equal(fits, samples is { SeriesSizeLimit: null, SeriesFitted: 0 });
         Assert.Equal((long)samples.SeriesKnown * MemoryCosts.ScrapedSeries, memory.Bytes);
+        if (samples.SeriesFitted > 0) Assert.Equal(4L * page.Length, samples.DescribeSeriesLimit().OtherBytes);
     }
 
     [Fact]

@@ -165,7 +165,7 @@ internal sealed class TargetScraper(
         samples.Begin(at.ToUnixTimeMilliseconds(), answer.Failure == ScrapeFailure.None ? page.Written.Length : 0);
         if (answer.Failure == ScrapeFailure.None) answer = Read(page, answer, job.Options, target, at, samples);
         var counts = answer.Failure == ScrapeFailure.None ? samples.End() : samples.Fail();
-        ReportMemoryLimits(page, answer, samples, counts);
+        ReportMemoryLimits(page, answer, samples);
         if (answer.Failure == ScrapeFailure.None) samples.Claim(handover);
         // A target that discovery removed and then added again may still have old series that wait for a replacement
         // target to continue them. End that wait, and mark the series stale that no target has continued.
@@ -264,12 +264,11 @@ internal sealed class TargetScraper(
             samples.HasTooMany ? ScrapeFailure.SampleLimit : ScrapeFailure.Page, problem);
     }
 
-    private void ReportMemoryLimits(TargetPage page, PageAnswer answer, TargetSamples samples, in ScrapeCounts counts)
+    private void ReportMemoryLimits(TargetPage page, PageAnswer answer, TargetSamples samples)
     {
         if (samples.SeriesFitted > 0)
         {
-            var limit = _memory.DescribeLimit(samples.SeriesFitted, counts.Scraped, 2 * MemoryCosts.ScrapedSeries);
-            host.ReportLimit(limit.CreateFault("series of a target", "its scrapes fail"));
+            host.ReportLimit(samples.DescribeSeriesLimit().CreateFault("series of a target", "its scrapes fail"));
         }
         else if (samples.SeriesSizeLimit is { } size)
         {
