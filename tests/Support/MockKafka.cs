@@ -48,6 +48,10 @@ public sealed partial class MockKafka : IDisposable
 
     public void Allow(short request) => rd_kafka_mock_clear_request_errors(_cluster, request);
 
+    /// <summary>Makes the brokers as old as one that knows no later version of a request.</summary>
+    public void LimitVersion(short request, short versionMax) =>
+        Check(rd_kafka_mock_set_apiversion(_cluster, request, 0, versionMax));
+
     /// <summary>The brokers close their connections and take no new ones.</summary>
     public void Leave() => Check(rd_kafka_mock_broker_set_down(_cluster, AllBrokers));
 
@@ -108,6 +112,9 @@ public sealed partial class MockKafka : IDisposable
 
     [LibraryImport(Library)]
     private static partial void rd_kafka_mock_clear_request_errors(nint cluster, short request);
+
+    [LibraryImport(Library)]
+    private static partial int rd_kafka_mock_set_apiversion(nint cluster, short request, short least, short most);
 
     [LibraryImport(Library)]
     private static partial int rd_kafka_mock_broker_set_down(nint cluster, int broker);

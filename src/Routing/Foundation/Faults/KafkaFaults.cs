@@ -85,6 +85,18 @@ internal static class KafkaFaults
         Effect = HealthEffect.Degraded,
     };
 
+    public static readonly FaultKind BatchTooLarge = new("kafka.batch_too_large", FaultLevel.Error)
+    {
+        Meaning = "A producer's batch does not fit into Weir's memory after decompression. Its partition is paused "
+            + "and retried every minute, and the other partitions are read.",
+        Cause = "{subject} is paused at offset {offset}: its next batch needs {size:bytes} of memory",
+        Remedy = "raise Weir's memory limit to {memory:bytes}, and lower the producer's batch size. Or skip the "
+            + "batch, which loses its messages: stop the group's members, and run `kafka-consumer-groups.sh "
+            + "--bootstrap-server {broker} --group {group} --topic {topic}:{partition} --reset-offsets --to-offset "
+            + "{next} --execute`",
+        Effect = HealthEffect.Degraded,
+    };
+
     public static readonly FaultKind TopicMissing = new("kafka.topic_missing", FaultLevel.Warning)
     {
         Meaning = "A configured topic or pattern matches no topic that Weir can see.",

@@ -29,8 +29,8 @@ internal sealed class HeapRoom(long heapBytes)
 
     public long BytesMax { get; } = Math.Max((long)(heapBytes * RoomShare) - IdleBytes, heapBytes / 2);
 
-    /// <summary>The memory of all tenants, connections and scraped series. They share the room, because one node
-    /// can have many destinations, listeners and targets.</summary>
+    /// <summary>The memory of all tenants, connections, scraped series and fetched Kafka batches. They share the room,
+    /// because one node can have many destinations, listeners and targets.</summary>
     public long KeptBytes => Volatile.Read(ref _keptBytes);
 
     /// <summary>Returns the memory limit of a container or service that has this much room.</summary>

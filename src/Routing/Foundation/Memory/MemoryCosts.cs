@@ -41,9 +41,12 @@ internal static class MemoryCosts
     /// <summary>What each label of its group adds to a listed target.</summary>
     public const int ListedLabel = 96;
 
-    /// <summary>One byte that is fetched from Kafka. librdkafka decompresses a whole response at once, outside the heap
-    /// but within the memory limit, and adds about 400 bytes to each message.</summary>
+    /// <summary>One byte of a fetch from Kafka. Compressed log lines grow about 32 times in librdkafka, and a response
+    /// should take a quarter of the room.</summary>
     public const int FetchedByte = 128;
+
+    /// <summary>What librdkafka adds to each message, outside the heap but within the memory limit.</summary>
+    public const int FetchedMessage = 400;
 
     /// <summary>A pushed series in the caches of its receiver, of a relabeling component and of its destination. It is
     /// twice the measured figure, so that caches leave half of the room to requests.</summary>

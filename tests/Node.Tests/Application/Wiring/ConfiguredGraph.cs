@@ -30,7 +30,7 @@ internal sealed class ConfiguredGraph : IAsyncDisposable
     public ConfiguredGraph(TimeProvider? time = null)
     {
         time ??= TimeProvider.System;
-        var events = new NodeEvents(Log, Metrics);
+        var events = Events = new NodeEvents(Log, Metrics);
         ProcessLog = new ProcessLog(TextWriter.Null, time);
         var own = new OwnLogSource(ProcessLog, Labels, time, Metrics);
         _delivery = new NodeDelivery(new MemorySpool(), Labels, events, TimeProvider.System, new Random(1));
@@ -52,6 +52,8 @@ internal sealed class ConfiguredGraph : IAsyncDisposable
     public CollectingReceiver Receiver { get; } = new();
 
     public RecordingLog Log { get; } = new();
+
+    public NodeEvents Events { get; }
 
     public ProcessLog ProcessLog { get; }
 

@@ -1,14 +1,12 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using Weir.Node.OperatingSystem.Http.Clients;
-using Weir.Routing.Configuration.Http;
+using Weir.Node.Collect.Sources.Kafka.Relay;
 using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Collect.Sources.Kafka;
 
 /// <summary>The librdkafka properties and the timing of a consumer group member.</summary>
-internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, string?> environment, HeapRoom room)
+internal sealed class ClientSettings(KafkaSourceOptions options, HeapRoom room)
 {
     /// <summary>Maximum size of a fetch response, and of librdkafka's message queue. A small heap lowers the
     /// former. A single larger producer batch is still read.</summary>
@@ -17,9 +15,8 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
     /// <summary>The most of one partition in a fetch response, as librdkafka's default.</summary>
     private const int PartitionBytesMax = 1024 * 1024;
 
-    // Where the Debian and Red Hat families keep trusted certificates.
-    private const string RootFolders = "/etc/ssl/certs:/etc/pki/tls/certs";
-    private const string RootFiles = "/etc/ssl/certs/ca-certificates.crt:/etc/pki/tls/certs/ca-bundle.crt";
+    /// <summary>librdkafka would skip a larger zstd batch as corrupt. Its default is 100 MB.</summary>
+    private const int ResponseBytesMax = 1_000_000_000;
 
     /// <summary>The longest that a member waits for metadata, or for its pipeline in a rebalance.</summary>
     public static readonly TimeSpan BlockedMax = TimeSpan.FromSeconds(30);
@@ -34,10 +31,10 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
     public TimeSpan Heartbeat { get; } = TimeSpan.FromSeconds(Math.Min(3, options.SessionTimeout.TotalSeconds * 0.3));
 
     /// <param name="commits">Whether offsets are committed to the consumer group.</param>
-    /// <exception cref="ComponentException">A certificate cannot be read, or credentials are missing.</exception>
+    /// <exception cref="ComponentException">Credentials are missing.</exception>
     public Dictionary<string, string> ToProperties(bool commits)
     {
-        var (tls, sasl) = (options.Authentication.UsedTls, options.Authentication.UsedSasl);
+        var sasl = options.Authentication.UsedSasl;
         var fetchBytes = room.Fit(FetchBytesMax, MemoryCosts.FetchedByte).Value;
         var properties = new Dictionary<string, string>(StringComparer.Ordinal)
         {
@@ -63,6 +60,8 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
             ["max.partition.fetch.bytes"] = Text(Math.Min(fetchBytes, PartitionBytesMax)),
             // This limits only requests, but librdkafka rejects a value above fetch.max.bytes.
             ["message.max.bytes"] = Text(fetchBytes),
+            ["receive.message.max.bytes"] = Text(ResponseBytesMax),
+            ["queued.min.messages"] = Text(FetchedMemory.QueuedMessagesMax),
             ["queued.max.messages.kbytes"] = Text(FetchBytesMax / 1024),
             // Fetch again 50 ms after the queue was full. The default of one second would limit throughput to one full
             // queue per second.
@@ -72,65 +71,13 @@ internal sealed class ClientSettings(KafkaSourceOptions options, Func<string, st
             // messages.
             ["enable.partition.eof"] = "true",
             ["enable.metrics.push"] = "false",
-            ["socket.keepalive.enable"] = "true",
             ["dotnet.consumer.consume.result.fields"] = "topic,timestamp",
-            ["security.protocol"] = (sasl is null ? "" : "sasl_") + (tls is null ? "plaintext" : "ssl"),
+            // The relay adds TLS, and connects while librdkafka waits for its first response.
+            ["security.protocol"] = sasl is null ? "plaintext" : "sasl_plaintext",
+            ["api.version.request.timeout.ms"] = Text(BrokerRelay.ConnectTimeout + TimeSpan.FromSeconds(5)),
         };
-        if (tls is not null) AddTls(tls, properties);
         if (sasl is not null) AddSasl(sasl, properties);
         return properties;
-    }
-
-    private void AddTls(TlsOptions tls, Dictionary<string, string> properties)
-    {
-        _ = new TlsMaterial(tls); // load the files once, for clearer errors than OpenSSL gives
-        Add("ssl.ca.location", tls.CaFile);
-        Add("ssl.ca.pem", tls.CaPem);
-        if (string.IsNullOrEmpty(tls.CaFile) && string.IsNullOrEmpty(tls.CaPem)) Add("ssl.ca.pem", ReadSystemRoots());
-        Add("ssl.certificate.location", tls.CertificateFile);
-        Add("ssl.certificate.pem", tls.CertificatePem);
-        Add("ssl.key.location", tls.KeyFile);
-        Add("ssl.key.pem", tls.KeyPem?.Reveal());
-        if (tls.InsecureSkipVerify) Add("enable.ssl.certificate.verification", "false");
-        // librdkafka has no setting for the TLS version. This TLS 1.2 cipher list requires a pre-shared key, so only
-        // TLS 1.3 can succeed.
-        if (tls.VersionMin == TlsVersion.Tls13) Add("ssl.cipher.suites", "kPSK");
-
-        void Add(string name, string? value)
-        {
-            if (!string.IsNullOrEmpty(value)) properties[name] = value;
-        }
-    }
-
-    /// <summary>Reads the trusted certificates that <c>SSL_CERT_FILE</c> and <c>SSL_CERT_DIR</c> name, because
-    /// librdkafka's built-in OpenSSL ignores these variables. As in Go, <c>SSL_CERT_FILE</c> replaces only the default
-    /// bundle files, <c>SSL_CERT_DIR</c> replaces only the default folders, and an unreadable file is
-    /// skipped.</summary>
-    /// <returns>Certificates as PEM; null if neither variable is set.</returns>
-    private string? ReadSystemRoots()
-    {
-        var (file, folders) = (environment("SSL_CERT_FILE") ?? "", environment("SSL_CERT_DIR") ?? "");
-        if (file.Length == 0 && folders.Length == 0) return null;
-        var files = (folders.Length > 0 ? folders : RootFolders).Split(':').Where(Directory.Exists)
-            .SelectMany(folder => Directory.EnumerateFiles(folder, "*", new EnumerationOptions()))
-            .Concat(file.Length > 0 ? [file] : RootFiles.Split(':'));
-        return string.Join('\n', files.SelectMany(ReadCertificates).Distinct());
-    }
-
-    private static List<string> ReadCertificates(string file)
-    {
-        var found = new List<string>();
-        try
-        {
-            var text = File.ReadAllText(file).AsSpan();
-            for (; PemEncoding.TryFind(text, out var pem); text = text[pem.Location.End..])
-                if (text[pem.Label] is "CERTIFICATE") found.Add(text[pem.Location].ToString());
-            return found;
-        }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
     }
 
     private static void AddSasl(KafkaSaslOptions sasl, Dictionary<string, string> properties)

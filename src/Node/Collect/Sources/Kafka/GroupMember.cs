@@ -1,7 +1,8 @@
 using Confluent.Kafka;
-using Weir.Node.OperatingSystem.Http;
+using Weir.Node.Collect.Sources.Kafka.Relay;
 using Weir.Node.OperatingSystem.Http.Clients;
 using Weir.Protocol.Batches;
+using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Pipeline.Components;
 
 namespace Weir.Node.Collect.Sources.Kafka;
@@ -10,16 +11,20 @@ namespace Weir.Node.Collect.Sources.Kafka;
 /// <remarks>Used by one thread. librdkafka invokes its callbacks on that thread, during a poll or a close.</remarks>
 internal sealed class GroupMember : IDisposable
 {
+    /// <summary>The poll timeout while responses wait for memory, which only a poll frees.</summary>
+    private static readonly TimeSpan ShortPoll = TimeSpan.FromMilliseconds(5);
+
     private readonly KafkaContext _context;
     private readonly CancellationToken _cancel;
     private readonly ClientSettings _settings;
     private readonly KafkaHealth _health;
     private readonly TopicChoice _topics;
-    private readonly WatchedFiles? _certificates;
+    private readonly FetchedMemory _memory;
+    private readonly BrokerRelay _relay;
     private readonly HandOverTime _handOver;
     private readonly OwnedPartitions _partitions;
     private readonly PartitionEnds _ends;
-    private readonly KafkaCallbacks _callbacks = new();
+    private readonly KafkaCallbacks _callbacks;
     private readonly IConsumer<int, int> _consumer;
     private readonly HashSet<TopicPartition> _paused = [];
 
@@ -30,10 +35,14 @@ internal sealed class GroupMember : IDisposable
     public GroupMember(KafkaContext context, KafkaSourceOptions options, CancellationToken cancel)
     {
         (_context, _cancel) = (context, cancel);
-        _settings = new ClientSettings(options, context.Environment, context.Host.Events.Memory.Room);
+        _settings = new ClientSettings(options, context.Host.Events.Memory.Room);
         _health = new KafkaHealth(context, options);
         _topics = new TopicChoice(options, _health, context.Host.Time, _settings.Heartbeat);
-        _certificates = options.Authentication.UsedTls is { } tls ? TlsMaterial.Watch(tls) : null;
+        var tls = options.Authentication.UsedTls;
+        if (tls is not null) _ = new TlsMaterial(tls); // reports unusable files before any broker is reached
+        _memory = new FetchedMemory(context.Host.Events.Memory.Room, context.Host.Time);
+        _relay = new BrokerRelay(tls, _memory, _settings.Turn / 2, context.Host.Time);
+        _callbacks = new KafkaCallbacks(_relay);
         var lines = new MessageLines(context);
         _consumer = CreateConsumer(lines, options.Authentication.UsedSasl);
         _ends = new PartitionEnds(_consumer, context.Host.Time);
@@ -48,11 +57,14 @@ internal sealed class GroupMember : IDisposable
     public SourceProgress ReadProgress() =>
         new([.. _partitions.Readers.Select(reader => reader.Unread).Where(one => one.Amount > 0)], _ends.LastContact)
         {
-            Faults = [.. _health.FindTimedFaults(_ends.Stall)],
+            Faults =
+            [
+                .. _health.FindTimedFaults(_ends.Stall),
+                .. _partitions.Readers.Select(reader => reader.Refusal).OfType<Fault>(),
+            ],
         };
 
-    /// <summary>Reads messages until it is cancelled, or until connections fail and the certificate files have changed.
-    /// Then it leaves the group.</summary>
+    /// <summary>Reads messages until it is cancelled. Then it leaves the group.</summary>
     /// <exception cref="ComponentException">librdkafka reported a fatal error.</exception>
     public void Run()
     {
@@ -80,6 +92,7 @@ internal sealed class GroupMember : IDisposable
     {
         _consumer.Dispose();
         _callbacks.Dispose();
+        _relay.Dispose();
         _partitions.Dispose();
         _handOver.Dispose();
     }
@@ -116,8 +129,11 @@ internal sealed class GroupMember : IDisposable
         {
             var read = 0;
             _turnBytes = 0;
+            if (_memory.IsFull) wait = ShortPoll;
             while (read < window.Messages && _turnBytes < LogBatch.ArenaDefault
                 && TryRead(read == 0 ? wait : TimeSpan.Zero)) read++;
+            _memory.Release(isQueueEmpty: false);
+            _relay.TakeFailures(_health.FailConnection);
             _partitions.Send();
             var sentAt = time.GetTimestamp();
             WaitForPipeline();
@@ -130,9 +146,6 @@ internal sealed class GroupMember : IDisposable
             }
 
             if (!_topics.IsDue || _cancel.IsCancellationRequested) continue;
-            // If connections fail and the certificate files have changed, return so that a new consumer is created.
-            // librdkafka loads certificates only once.
-            if (_health.DoubtsBrokers && _certificates?.HaveChanged() == true) return;
             if (_topics.FindChange(_consumer) is { } topics) Subscribe(topics);
         }
     }
@@ -188,7 +201,13 @@ internal sealed class GroupMember : IDisposable
     {
         try
         {
-            if (_consumer.Consume(wait) is not { } message) return false;
+            if (_consumer.Consume(wait) is not { } message)
+            {
+                _memory.Release(isQueueEmpty: true);
+                return false;
+            }
+
+            _memory.CountMessage();
             _health.SeeTopic(message.Topic);
             if (_partitions.Open(message.Topic, message.Partition) is not { } reader) return true;
             if (message.IsPartitionEOF)
@@ -216,9 +235,25 @@ internal sealed class GroupMember : IDisposable
         var isDamage = error.Code
             is ErrorCode.Local_BadMsg or ErrorCode.Local_BadCompression or ErrorCode.Local_NotImplemented;
         if (error.Code is ErrorCode.UnknownTopicOrPart or ErrorCode.Local_UnknownTopic) _topics.Doubt();
+        else if (error.Code == FetchFilter.Refusal) Refuse(place);
         else if (isDamage && !place.Offset.IsSpecial && _partitions.Open(place.Topic, place.Partition) is { } reader)
             _consumer.Seek(reader.PassDamage(place.Offset, error.Reason));
         else _health.Fail(error, place.Topic);
+    }
+
+    /// <summary>Pauses a partition whose next batch does not fit into the memory.</summary>
+    private void Refuse(ConsumeResult<byte[], byte[]> place)
+    {
+        var batch = _relay.FindRefused(place.Partition, place.Offset);
+        var reader = _partitions.Open(place.Topic, place.Partition);
+        if (batch is null || reader is null) return;
+        var fault = KafkaFaults.BatchTooLarge.Create(reader.Partition.ToString())
+            .With("offset", place.Offset.Value).With("size", batch.Bytes)
+            .With("memory", _memory.GetMemoryLimitFor(batch.Bytes))
+            .With("broker", _context.Options().Brokers[0]).With("group", _context.Options().Group)
+            .With("topic", place.Topic).With("partition", batch.Partition).With("next", batch.NextOffset);
+        _health.Count(("too_large", fault));
+        reader.Pause(_consumer, fault);
     }
 
     /// <summary>Fetches a new OAuth token. librdkafka calls this after four fifths of a token's lifetime, and 10 s

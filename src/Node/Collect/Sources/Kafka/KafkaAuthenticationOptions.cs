@@ -37,17 +37,6 @@ public sealed record KafkaAuthenticationOptions : IValidated
             problems.Warn("tls_config", "it is ignored",
                 "set type = \"ssl\"; with SASL, put it into sasl_config and set use_tls = true there");
         }
-
-        if (UsedTls is not { } tls) return;
-        var block = Type == "ssl" ? "tls_config" : "sasl_config";
-        if (tls is { ServerName.Length: > 0, InsecureSkipVerify: false })
-        {
-            problems.Warn(block, "server_name is ignored: each broker's certificate must match its host name",
-                "add the names that the brokers advertise to their certificates");
-        }
-
-        if (tls.VersionMin is TlsVersion.Tls10 or TlsVersion.Tls11)
-            problems.Warn(block, "min_version is too old: Weir supports TLS 1.2 and 1.3 with Kafka");
     }
 }
 

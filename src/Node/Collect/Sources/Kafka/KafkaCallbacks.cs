@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using Confluent.Kafka;
+using Weir.Node.Collect.Sources.Kafka.Relay;
 
 namespace Weir.Node.Collect.Sources.Kafka;
 
@@ -11,10 +12,11 @@ namespace Weir.Node.Collect.Sources.Kafka;
 /// which <c>MemoryDenyWriteExecute</c> forbids. This class replaces the functions with which the client registers its
 /// delegates: it keeps the delegate, and registers a precompiled function that calls it.</remarks>
 /// <seealso href="docs/decisions/0065-kafka.md"/>
-internal sealed unsafe partial class KafkaCallbacks : IDisposable
+internal sealed unsafe partial class KafkaCallbacks(BrokerRelay relay) : IDisposable
 {
     private const string Imports = "Confluent.Kafka.Impl.Librdkafka";
     private const string Native = "librdkafka";
+    private const int ErrorCanceled = 125;
 
     /// <summary>The instance for each Kafka client, by the id that librdkafka passes back as its opaque pointer. A
     /// callback after disposal finds no entry here, whereas a GC handle would dangle.</summary>
@@ -27,6 +29,7 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
 
     private static int _lastId;
 
+    private readonly BrokerRelay _relay = relay;
     private readonly nint _id = Interlocked.Increment(ref _lastId);
     private readonly Delegate?[] _handlers = new Delegate?[(int)Kind.Token + 1];
 
@@ -81,6 +84,7 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
 
             client._handlers[(int)kind] = handler;
             SetOpaque(conf, client._id);
+            SetConnect(conf, &OnConnect); // Confluent.Kafka has no API for this callback
             register(conf);
         }));
     }
@@ -114,11 +118,20 @@ internal sealed unsafe partial class KafkaCallbacks : IDisposable
     private static void OnToken(nint client, nint settings, nint opaque) =>
         Call(client, Kind.Token, [client, settings, opaque]);
 
+    /// <remarks>librdkafka calls this on the thread of the broker, instead of <c>connect(2)</c>.</remarks>
+    [UnmanagedCallersOnly]
+    private static int OnConnect(int socket, nint address, int addressLength, nint broker, nint opaque) =>
+        Clients.TryGetValue(opaque, out var callbacks)
+            ? callbacks._relay.Connect(socket, Marshal.PtrToStringUTF8(broker)!) : ErrorCanceled;
+
     [LibraryImport(Native, EntryPoint = "rd_kafka_opaque")]
     private static partial nint GetOpaque(nint client);
 
     [LibraryImport(Native, EntryPoint = "rd_kafka_conf_set_opaque")]
     private static partial void SetOpaque(nint conf, nint opaque);
+
+    [LibraryImport(Native, EntryPoint = "rd_kafka_conf_set_connect_cb")]
+    private static partial void SetConnect(nint conf, delegate* unmanaged<int, nint, int, nint, nint, int> callback);
 
     [LibraryImport(Native, EntryPoint = "rd_kafka_conf_set_rebalance_cb")]
     private static partial void SetRebalance(nint conf, delegate* unmanaged<nint, int, nint, nint, void> callback);

@@ -121,6 +121,13 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
         Report();
     }
 
+    /// <summary>Counts and logs an error.</summary>
+    public void Count((string Reason, Fault Fault) error)
+    {
+        context.Metrics.CountError(error.Reason);
+        context.Warn(error.Fault.Message, new LogField("code", error.Fault.Code));
+    }
+
     /// <summary>Handles a log message of librdkafka. Thread-safe.</summary>
     public void Note(LogMessage line)
     {
@@ -154,12 +161,6 @@ internal sealed class KafkaHealth(KafkaContext context, KafkaSourceOptions optio
         KafkaFaults.Unreachable.Create(string.Join(", ", options.Brokers)).With("error", error);
 
     private TimedFault Stamp(Fault fault) => new(fault, context.Host.Time.GetTimestamp());
-
-    private void Count((string Reason, Fault Fault) error)
-    {
-        context.Metrics.CountError(error.Reason);
-        context.Warn(error.Fault.Message, new LogField("code", error.Fault.Code));
-    }
 
     /// <param name="fault">The fault, or null to clear it.</param>
     private void Set(string what, Fault? fault)

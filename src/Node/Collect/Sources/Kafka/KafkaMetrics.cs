@@ -16,7 +16,8 @@ internal sealed class KafkaMetrics(NodeEvents events, string component)
 
     private readonly MetricFamily _errors = events.Metrics.Counter(
         "weir_source_kafka_errors_total",
-        "Errors, by reason: setup, unreachable, tls, authentication, rights, topic, group, offset_reset, other.",
+        "Errors, by reason: setup, unreachable, tls, authentication, rights, topic, group, offset_reset, too_large, "
+        + "other.",
         Id, "reason");
 
     public Metric Messages { get; } = events.Metrics.Counter(

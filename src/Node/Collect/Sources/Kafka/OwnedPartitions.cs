@@ -60,6 +60,7 @@ internal sealed class OwnedPartitions(
         try
         {
             _open = null;
+            foreach (var reader in readers) reader.EndPause(consumer, ending: true);
             foreach (var reader in readers) reader.AbandonAfter(ClientSettings.BlockedMax);
             foreach (var reader in readers) reader.Flush();
             foreach (var reader in readers)
@@ -132,10 +133,12 @@ internal sealed class OwnedPartitions(
         return true;
     }
 
-    /// <summary>Releases held lines that have timed out, and stores the durable offsets for the next commit.</summary>
+    /// <summary>Releases held lines and ends pauses that have timed out, and stores the durable offsets for the next
+    /// commit.</summary>
     public void Tend(IConsumer<int, int> consumer)
     {
         foreach (var reader in _shown) reader.Release(ending: false);
+        foreach (var reader in _shown) reader.EndPause(consumer, ending: false);
         Offer(consumer);
     }
 

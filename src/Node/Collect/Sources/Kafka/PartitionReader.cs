@@ -14,12 +14,17 @@ internal sealed class PartitionReader(
     KafkaContext context, KafkaHealth health, MessageLines lines, TopicPartition partition, SourceKey key,
     CancellationToken handOver) : IDisposable
 {
+    /// <summary>A refused batch is fetched again after this time. Other components may have freed memory, or Kafka may
+    /// have removed the batch.</summary>
+    private static readonly TimeSpan RefusedFor = TimeSpan.FromMinutes(1);
+
     private readonly FanOut _inlet = new(() => context.Options().ForwardTo) { Source = context.Host };
     private readonly CancellationTokenSource _abandon = CancellationTokenSource.CreateLinkedTokenSource(handOver);
     private MessageLabels? _labels;
     private LogBatch? _batch;
     private string _member = "";
     private long? _damagedAt;
+    private long? _pausedAt;
 
     // Each of these is the offset of the first message that has not yet been read (_next), sent to the pipeline
     // (_sent), given to librdkafka for a commit (_offered), or committed (_committed).
@@ -62,6 +67,9 @@ internal sealed class PartitionReader(
     /// <summary>The partition's high watermark, as far as it is known.</summary>
     public long End { get; set; }
 
+    /// <summary>Why the next batch cannot be read, if it does not fit into the memory. Thread-safe.</summary>
+    public Fault? Refusal { get; private set; }
+
     /// <summary>The partition's backlog in messages. Thread-safe.</summary>
     public UnreadData Unread
     {
@@ -100,6 +108,7 @@ internal sealed class PartitionReader(
     public void SeeEnd(IConsumer<int, int> consumer, long end)
     {
         End = _reached = end;
+        Refusal = null;
         if (end < _next)
         {
             // The topic was recreated, so the messages skipped during verification were new. Read them again from the
@@ -114,6 +123,7 @@ internal sealed class PartitionReader(
 
     public void Add(ConsumeResult<int, int> message)
     {
+        Refusal = null;
         var timestamp = message.Message.Timestamp.UnixTimestampMs;
         if (message.Offset.Value < _next)
         {
@@ -154,6 +164,31 @@ internal sealed class PartitionReader(
 
         _damagedAt = first;
         return new(partition, _next);
+    }
+
+    /// <summary>Stops fetching for a while, because the next batch does not fit into the memory.</summary>
+    public void Pause(IConsumer<int, int> consumer, Fault refusal)
+    {
+        Refusal = refusal;
+        _pausedAt = context.Host.Time.GetTimestamp();
+        consumer.Pause([partition]);
+    }
+
+    /// <summary>Ends the pause when it is due, or at once if <paramref name="ending"/> is true. librdkafka would keep
+    /// it across a rebalance.</summary>
+    public void EndPause(IConsumer<int, int> consumer, bool ending)
+    {
+        if (_pausedAt is not { } pausedAt) return;
+        if (!ending && context.Host.Time.GetElapsedTime(pausedAt) < RefusedFor) return;
+        _pausedAt = null;
+        try
+        {
+            consumer.Resume([partition]);
+        }
+        catch (TopicPartitionException)
+        {
+            // The partition was deleted meanwhile.
+        }
     }
 
     /// <summary>Starts sending the lines that were read, or only a position if the group's offset has

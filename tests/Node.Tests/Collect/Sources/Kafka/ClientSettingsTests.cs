@@ -13,7 +13,7 @@ public sealed class ClientSettingsTests
     public void Fetches_follow_the_heap_with_sizes_that_the_library_accepts(
         long heapMebibytes, string response, string partition)
     {
-        var settings = new ClientSettings(new KafkaSourceOptions(), _ => null, new HeapRoom(heapMebibytes << 20));
+        var settings = new ClientSettings(new KafkaSourceOptions(), new HeapRoom(heapMebibytes << 20));
 
         var properties = settings.ToProperties(commits: true);
 

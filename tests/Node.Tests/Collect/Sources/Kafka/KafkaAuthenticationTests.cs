@@ -55,9 +55,9 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
     }
 
     [Theory]
-    [InlineData(true, "", "certificate verify failed")]
-    [InlineData(false, "ca_file = CERT_FILE", "certificate verify failed")]
-    [InlineData(true, "ca_file = CERT_FILE\nmin_version = \"TLS13\"", "handshake")]
+    [InlineData(true, "", "certificate")]
+    [InlineData(false, "ca_file = CERT_FILE", "is for other names")]
+    [InlineData(true, "ca_file = CERT_FILE\nmin_version = \"TLS13\"", "protocol version")]
     [Provokes("kafka.tls_failed")]
     public async Task A_broker_that_is_not_trusted_has_another_name_or_is_too_old_is_refused(
         bool hasName, string tls, string cause)
@@ -74,21 +74,25 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
         Assert.Empty(Graph.Receiver.Lines);
     }
 
-    [Theory]
-    [InlineData("SSL_CERT_FILE")]
-    [InlineData("SSL_CERT_DIR")]
-    public async Task The_environment_names_trusted_certificates(string variable)
+    [Fact]
+    public async Task The_server_name_replaces_the_name_of_the_broker()
     {
-        var folder = Directory.CreateTempSubdirectory("weir-roots-");
-        var file = Path.Combine(folder.FullName, "root.pem");
-        await File.WriteAllTextAsync(file, _own.Certificate.ExportCertificatePem());
-        Variables[variable] = variable == "SSL_CERT_FILE" ? file : $"/missing:{folder.FullName}";
-        OpenTls(_own);
+        OpenTls(_other);
 
-        await LoadTlsAsync(_own, "");
+        await LoadTlsAsync(_other, "ca_file = CERT_FILE\nserver_name = \"other\"");
 
         Assert.Equal(["one"], await Graph.Receiver.LinesAsync(1));
-        folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task A_port_without_TLS_is_named()
+    {
+        Produce("logs", "one");
+        OpenDoor();
+
+        await LoadTlsAsync(_own, "ca_file = CERT_FILE");
+
+        await FaultAsync("kafka.tls_failed", "localhost:");
     }
 
     [Fact]
@@ -176,8 +180,6 @@ public sealed class KafkaAuthenticationTests : KafkaTrial
     }
 
     [Theory]
-    [InlineData("type = \"ssl\"\ntls_config { server_name = \"other\" }", "server_name is ignored")]
-    [InlineData("type = \"ssl\"\ntls_config { min_version = \"TLS10\" }", "min_version is too old")]
     [InlineData("tls_config { insecure_skip_verify = true }", "set type = \"ssl\"")]
     [InlineData("sasl_config { user = \"u\" }", "set type = \"sasl\"")]
     [InlineData("type = \"sasl\"\nsasl_config {\ntls_config { insecure_skip_verify = true }\n}", "set use_tls = true")]

@@ -66,12 +66,15 @@ public abstract class KafkaTrial : IAsyncLifetime
         new TopicPartition(topic, 0),
         [.. lines.Select(line => new Message<byte[], byte[]> { Value = Encoding.UTF8.GetBytes(line) })]);
 
-    protected void Produce(TopicPartition partition, params Message<byte[], byte[]>[] messages)
+    protected void Produce(TopicPartition partition, params Message<byte[], byte[]>[] messages) =>
+        ProduceWith(partition, messages.Any(one => one.Value?.Length > 100_000) ? CompressionType.Lz4 : null, messages);
+
+    protected void ProduceWith(TopicPartition partition, CompressionType? codec, Message<byte[], byte[]>[] messages)
     {
         var settings = new ProducerConfig
         {
-            BootstrapServers = Kafka.Brokers, MessageMaxBytes = 10_000_000, LingerMs = 60_000,
-            CompressionType = messages.Any(one => one.Value?.Length > 100_000) ? CompressionType.Lz4 : null,
+            BootstrapServers = Kafka.Brokers, MessageMaxBytes = 30_000_000, BatchSize = 30_000_000, LingerMs = 60_000,
+            CompressionType = codec,
         };
         using var producer = new ProducerBuilder<byte[], byte[]>(settings).Build();
         // Messages for a topic that it does not know yet reach their partition one by one, and the flush may part them.

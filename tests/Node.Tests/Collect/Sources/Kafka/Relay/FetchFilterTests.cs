@@ -1,0 +1,142 @@
+using Weir.Node.Collect.Sources.Kafka.Relay;
+using Weir.Routing.Foundation.Memory;
+using Weir.Support;
+using static Weir.Node.Tests.Collect.Sources.Kafka.Relay.Fetches;
+
+namespace Weir.Node.Tests.Collect.Sources.Kafka.Relay;
+
+public sealed class FetchFilterTests
+{
+    private const int Mebibyte = 1024 * 1024;
+    private const short Refusal = (short)FetchFilter.Refusal;
+
+    private static readonly byte[] Small = Batch(0, 10, 2000);
+    private static readonly byte[] Huge = Batch(10, 90, 20 * Mebibyte);
+
+    /// <summary>Has 16 MiB.</summary>
+    private readonly HeapRoom _room = new(32 * Mebibyte);
+
+    public static TheoryData<int> Versions => [.. Enumerable.Range(0, 18)];
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public void A_response_that_fits_is_unchanged(int version)
+    {
+        var response = Response(version, [(0, [.. Small, .. Small, .. Small[..40]]), (6, []), (0, Small[..5])]);
+
+        var (copy, filter) = Filter(version, response);
+
+        Assert.Equal(response, copy);
+        Assert.Null(filter.Refused);
+        var parsed = 2000 + 10 * MemoryCosts.FetchedMessage;
+        Assert.Equal(2 * (2 * Small.Length + parsed) + 2 * (40 + 5), filter.ReservedBytes);
+    }
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public void A_huge_batch_ends_its_partition_and_is_refused_when_it_is_next(int version)
+    {
+        var (copy, filter) = Filter(
+            version, Response(version, [(0, [.. Small, .. Huge, .. Small]), (0, [.. Huge, .. Small]), (0, Small)]));
+
+        Assert.Equal(Response(version, [(0, Small), (Refusal, []), (0, Small)]), copy);
+        var bytes = 2 * Huge.Length + 20 * Mebibyte + 90 * MemoryCosts.FetchedMessage;
+        Assert.Equal(new RefusedBatch(1, 100, bytes), filter.Refused);
+    }
+
+    [Fact]
+    public void Tiny_messages_count()
+    {
+        var (_, filter) = Filter(16, Response(16, [(0, Batch(0, 100_000, 700_000, isCompressed: false))]));
+
+        Assert.Equal(100_000, filter.Refused?.NextOffset);
+    }
+
+    [Fact]
+    public void A_huge_uncompressed_batch_is_refused_without_being_stored()
+    {
+        var response = Response(16, [(0, Batch(7, 1, 20 * Mebibyte, isCompressed: false)), (0, Small)]);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var (copy, filter) = Filter(16, response);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10 * Mebibyte);
+        Assert.Equal(Response(16, [(Refusal, []), (0, Small)]), copy);
+        Assert.Equal(8, filter.Refused?.NextOffset);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Messages_in_the_old_formats_are_measured_too(byte format)
+    {
+        var usual = OldMessage(5, format, 100_000);
+
+        var (copy, filter) = Filter(3, Response(3, [(0, usual), (0, OldMessage(41, format, 20 * Mebibyte))]));
+
+        Assert.Equal(Response(3, [(0, usual), (Refusal, [])]), copy);
+        Assert.Equal(42, filter.Refused?.NextOffset);
+    }
+
+    [Fact]
+    public void Batches_that_fit_only_in_turn_are_left_for_the_next_fetch_without_an_error()
+    {
+        var large = Batch(0, 1, 10 * Mebibyte);
+
+        var (copy, filter) = Filter(12, Response(12, [(0, [.. large, .. large]), (0, large)], lengthWidth: 3));
+
+        Assert.Equal(Response(12, [(0, large), (0, [])], lengthWidth: 3), copy);
+        Assert.Null(filter.Refused);
+    }
+
+    [Fact]
+    public void A_batch_with_a_corrupt_count_is_left_to_the_library()
+    {
+        var corrupt = Small.ToArray();
+        corrupt[57] = 0x7F;
+        var response = Response(16, [(0, corrupt)]);
+
+        Assert.Equal(response, Filter(16, response).Copy);
+    }
+
+    [Fact]
+    public void Damaged_responses_are_copied_or_rejected()
+    {
+        var old = OldMessage(5, 1, 1000);
+        Fuzz.Run(Fuzz.Seeds(3000, 300_000), random =>
+        {
+            var version = random.Next(18);
+            var response = Fuzz.Damage(random, Response(version, [(0, [.. Small, .. old]), (0, Small[..30])]));
+            try
+            {
+                Assert.InRange(Filter(version, response).Copy.Length, 0, response.Length);
+            }
+            catch (InvalidDataException)
+            {
+                Assert.Equal(0, _room.KeptBytes);
+            }
+        });
+    }
+
+    private (byte[] Copy, FetchFilter Filter) Filter(int version, byte[] response)
+    {
+        var memory = new FetchedMemory(_room, new ManualTime());
+        using var source = new MemoryStream(response);
+        using var frame = new FrameCopy(source, response.Length, version >= FetchFilter.FlexibleVersion, default);
+        var filter = new FetchFilter(frame, version, memory);
+        try
+        {
+            filter.CopyAsync().AsTask().GetAwaiter().GetResult(); // a stream in memory never waits
+            Assert.Equal(filter.ReservedBytes, _room.KeptBytes);
+        }
+        finally
+        {
+            memory.Free(filter.ReservedBytes);
+        }
+
+        var copy = frame.Finish(correlationId: 9).ToArray();
+        Assert.Equal([.. Int(copy.Length - 4), .. Int(9)], copy[..8]);
+        Assert.Equal(response.Length, source.Position);
+        return (copy[8..], filter);
+    }
+}
