@@ -77,37 +77,45 @@ public sealed class FileTargets : PolledDiscovery<FileTargetsOptions>
         var found = new Dictionary<string, IReadOnlyList<IReadOnlyDictionary<string, string>>>(StringComparer.Ordinal);
         var warning = "";
         var files = Find(options.Files, out var problem);
+        var failure = problem.Length > 0 ? new ComponentException(problem) : null;
+        foreach (var gone in _groups.Keys.Except(files).ToList()) _groups.Remove(gone);
+        var listedBytes = _groups.Values.Sum(cache => cache.Bytes);
         foreach (var file in files)
         {
+            if (!_groups.TryGetValue(file, out var cache)) _groups[file] = cache = new TargetGroupCache();
+            var otherBytes = listedBytes - cache.Bytes;
             try
             {
-                found[file] = Read(await FileContent.ReadFileAsync(file, cancel), out var passedOver);
+                var content = await FileContent.ReadFileAsync(file, cancel);
+                found[file] = Read(content, cache, otherBytes, out var passedOver);
                 if (passedOver.Length > 0) warning = $"{file}: {passedOver}";
             }
             catch (ComponentException unusable)
             {
-                problem = unusable.Message;
-                if (unusable.Fault is { } limit) Host.ReportLimit(limit);
+                failure = unusable;
                 if (!IsDeleted(file) && _known.TryGetValue(file, out var last)) found[file] = last;
             }
+
+            listedBytes = otherBytes + cache.Bytes;
         }
 
         _known = found;
-        foreach (var gone in _groups.Keys.Except(files).ToList()) _groups.Remove(gone);
         Publish(new DiscoveredTargets([.. found.Values.SelectMany(targets => targets)]));
-        _hasProblem = problem.Length > 0;
-        if (_hasProblem) throw new ComponentException(problem);
+        _hasProblem = failure is not null;
+        if (failure is not null) throw failure;
         if (warning.Length > 0) Host.Report([DiscoveryFaults.ContentIgnored.Create().With("error", warning)]);
         else Host.Report(HealthState.Healthy, $"watching {found.Count} files");
     }
 
-    private IReadOnlyList<IReadOnlyDictionary<string, string>> Read(SourceFile file, out string warning)
+    private IReadOnlyList<IReadOnlyDictionary<string, string>> Read(
+        SourceFile file, TargetGroupCache cache, long otherBytes, out string warning)
     {
         var isYaml = !file.Name.EndsWith(".json", StringComparison.OrdinalIgnoreCase);
         var extra = ("__meta_filepath", file.Name);
-        if (!_groups.TryGetValue(file.Name, out var cache)) _groups[file.Name] = cache = new TargetGroupCache();
-        if (!TargetGroups.TryRead(file.Text, isYaml, extra, out var targets, out var problem, out warning, cache))
-            throw new ComponentException($"{file.Name}: {file.Damage ?? problem}");
+        var isRead = TargetGroups.TryRead(
+            file.Text, isYaml, extra, out var targets, out var problem, out warning, cache, Host.Events.Memory.Room,
+            otherBytes);
+        if (!isRead) throw new ComponentException($"{file.Name}: {file.Damage ?? problem}");
         if (file.Damage is not { } damage) return targets;
         // Invalid bytes are an error only in a label. In a comment they do no harm.
         if (targets.SelectMany(target => target).Any(label => $"{label}".Contains('\uFFFD', StringComparison.Ordinal)))

@@ -18,6 +18,9 @@ public sealed class TargetGroupCache
     private Dictionary<UInt128, TargetGroup> _last = [];
     private Dictionary<UInt128, TargetGroup> _current = [];
 
+    /// <summary>The memory of the targets of the last version that was read, in JSON or YAML.</summary>
+    internal long Bytes { get; set; }
+
     /// <param name="json">The text of one group.</param>
     internal TargetGroup GetOrAdd(ReadOnlySpan<byte> json, Func<TargetGroup> read)
     {

@@ -26,11 +26,12 @@ internal static class TargetGroups
     /// <param name="warning">Describes input that was ignored, and how to fix it. Empty if nothing was ignored.</param>
     /// <param name="cache">Has the last version of the same document, with the same extra label.</param>
     /// <param name="room">Null for that of the process.</param>
+    /// <param name="otherBytes">The memory of the component's other lists.</param>
     /// <exception cref="ComponentException">The list does not fit into the memory.</exception>
     public static bool TryRead(
         string text, bool isYaml, (string Name, string Value) extra,
         out IReadOnlyList<IReadOnlyDictionary<string, string>> targets, out string problem, out string warning,
-        TargetGroupCache? cache = null, HeapRoom? room = null)
+        TargetGroupCache? cache = null, HeapRoom? room = null, long otherBytes = 0)
     {
         room ??= HeapRoom.OfProcess;
         var size = room.Fit(text.Length, isYaml ? MemoryCosts.YamlTargetsByte : MemoryCosts.JsonTargetsByte);
@@ -38,15 +39,20 @@ internal static class TargetGroups
         try
         {
             text = text.TrimStart(ByteOrderMark);
-            var reading = new Reading(extra, room.BytesMax);
+            var reading = new Reading(extra, Math.Max(room.BytesMax - otherBytes, 0));
             var groups = isYaml ? ReadAll(AlloyYaml.Parse(text, asText: true), reading)
                 : ReadJson(text, reading, cache ?? new TargetGroupCache());
             if (reading.Bytes > reading.BytesMax)
             {
-                var limit = room.Fit(reading.Targets, reading.Bytes / reading.Targets);
+                var bytesEach = (long)Math.Ceiling((double)reading.Bytes / reading.Targets);
+                var limit = new MemoryLimit((int)(reading.BytesMax / bytesEach), reading.Targets, bytesEach)
+                {
+                    OtherBytes = otherBytes,
+                };
                 throw new ComponentException(limit.CreateFault("targets of a list", NotRead));
             }
 
+            cache?.Bytes = reading.Bytes;
             targets = [.. groups.SelectMany(group => group.Targets!)];
             problem = "";
             warning = DescribeUnknownKey(groups);

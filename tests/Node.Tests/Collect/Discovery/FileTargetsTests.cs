@@ -5,6 +5,7 @@ using Weir.Node.OperatingSystem.Linux;
 using Weir.Node.Tests.Collect.Metrics.Exporters.Unix;
 using Weir.Node.Tests.Operate.Configuration;
 using Weir.Node.Tests.Operate.Configuration.Modules;
+using Weir.Routing.Foundation.Memory;
 using Weir.Routing.Pipeline.Components;
 using Weir.Support;
 
@@ -88,6 +89,27 @@ public sealed class FileTargetsTests
         Assert.True(rig["discovery.file.d"].Health.Has("discovery.file_unusable", "a.json: the text is not valid"));
         Assert.Equal(["a:1 a.json", "y:2 one.yml"], Addresses(rig));
         Assert.Equal(HealthState.Unhealthy, rig["discovery.file.d"].Health.State);
+    }
+
+    [Fact]
+    public async Task The_files_share_the_memory_and_a_removed_one_frees_its_part()
+    {
+        await using var rig = new RunningModules();
+        rig.Events.Memory = new SourceMemory(heapBytes: 16 << 20); // enough for 5,400 targets
+        var list = $$"""[{"targets": [{{string.Join(',', Enumerable.Range(0, 3000).Select(i => $"\"h{i}\""))}}]}]""";
+        rig.Write("a.json", list);
+        rig.Write("b.json", list);
+        rig.Write("one.yml", "- targets: [y:1]\n");
+
+        await rig.LoadAsync(Configuration);
+
+        await rig.UntilAsync("a refusal", () => rig["discovery.file.d"].Health.Has("component.memory_limit"));
+        Assert.Single(rig["discovery.file.d"].Health.Faults);
+        await rig.UntilAsync("the other files", () => Addresses(rig).Count() == 3001);
+        Assert.Equal("h0 a.json", Addresses(rig).First());
+        File.Delete(Path.Combine(rig.Folder, "a.json"));
+        await rig.UntilAsync("the second file", () => Addresses(rig).First() == "h0 b.json");
+        await rig.UntilAsync("health", () => rig["discovery.file.d"].Health.State == HealthState.Healthy);
     }
 
     [Fact]

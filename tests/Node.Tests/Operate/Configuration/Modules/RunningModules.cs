@@ -27,7 +27,7 @@ internal sealed class RunningModules : IAsyncDisposable
     {
         var (labels, metrics) = (new LabelSets(), Metrics);
         var (process, time) = (new ProcessLog(TextWriter.Null, TimeProvider.System), TimeProvider.System);
-        var events = new NodeEvents(Log, metrics);
+        var events = Events = new NodeEvents(Log, metrics);
         _delivery = new NodeDelivery(new MemorySpool(), labels, events, time, new Random(1));
         _factory = new ComponentFactory(
             process, new OwnLogSource(process, labels, time, metrics), new AdminAccess(new HttpBlockOptions()),
@@ -41,6 +41,8 @@ internal sealed class RunningModules : IAsyncDisposable
     public RecordingLog Log { get; } = new();
 
     public MetricRegistry Metrics { get; } = new();
+
+    public NodeEvents Events { get; }
 
     public Graph Graph { get; }
 
