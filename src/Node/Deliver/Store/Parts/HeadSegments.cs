@@ -11,6 +11,8 @@ internal sealed class HeadSegments(StoreLimits limits, Action<HeadSegment> opene
     private readonly Dictionary<string, HeadSegment> _open = new(StringComparer.Ordinal);
     private long _openBytes;
 
+    public HeapRoom Room { get; init; } = HeapRoom.OfProcess;
+
     /// <summary>How many segments have been sealed since the start.</summary>
     public long SealedCount { get; private set; }
 
@@ -41,7 +43,7 @@ internal sealed class HeadSegments(StoreLimits limits, Action<HeadSegment> opene
     public void Seal(HeadSegment segment)
     {
         if (segment.State != SegmentState.Open) return;
-        var limit = HeapRoom.OfProcess.Fit(StoreLimits.MergedBytesMax, MemoryCosts.MergedByte);
+        var limit = Room.Fit(StoreLimits.MergedBytesMax, MemoryCosts.MergedByte);
         segment.State = segment.Unpacked > limit.Value ? SegmentState.Unmergeable : SegmentState.Sealed;
         segment.Rows.TrimExcess();
         _open.Remove(segment.Tenant);
