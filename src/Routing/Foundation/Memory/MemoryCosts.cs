@@ -23,6 +23,10 @@ internal static class MemoryCosts
 
     public const int ScrapedSeries = 320;
 
+    /// <summary>One byte of a scrape's response: its buffer, which has doubled until it fitted, and the tables that
+    /// grow while it is parsed.</summary>
+    public const int PageByte = 4;
+
     /// <summary>One byte of the name and labels of a single scraped series: in the response, as text, encoded, and in
     /// the requests of its sample and its staleness marker.</summary>
     public const int SeriesByte = 9;

@@ -53,10 +53,6 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     /// <summary>A response of up to 1/16 of the room fits into the rest of the heap.</summary>
     private const int FreePagePart = 16;
 
-    /// <summary>The room for each further byte of a response: its buffer, which has doubled until it fitted, and the
-    /// tables that grow while it is parsed.</summary>
-    private const int RoomPerPageByte = 4;
-
     /// <summary>How far in the future a timestamp may be, as in Prometheus. A sample from further ahead would make
     /// later samples out of order.</summary>
     private static readonly TimeSpan AheadMax = TimeSpan.FromMinutes(10);
@@ -278,13 +274,13 @@ public sealed class TargetSamples(LabelSets sets, LabelSet target, ScrapeRules r
     internal MemoryLimit DescribeSeriesLimit()
     {
         var limit = Memory!.DescribeLimit(SeriesFitted, _counts.Scraped, 2 * MemoryCosts.ScrapedSeries);
-        return limit with { OtherBytes = limit.OtherBytes + RoomPerPageByte * _pageBytes };
+        return limit with { OtherBytes = limit.OtherBytes + MemoryCosts.PageByte * _pageBytes };
     }
 
     private bool TryKeepSeries()
     {
         if (Memory is null) return true;
-        var page = RoomPerPageByte * Math.Max(_pageBytes - Memory.Room.BytesMax / FreePagePart, 0);
+        var page = MemoryCosts.PageByte * Math.Max(_pageBytes - Memory.Room.BytesMax / FreePagePart, 0);
         return Memory.TryResize((long)_table.Count * MemoryCosts.ScrapedSeries + page);
     }
 

@@ -11,9 +11,6 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
 {
     private const int BytesMin = 16 * 1024;
 
-    /// <summary>The heap for each byte of a page: its buffer while it doubles, and its series.</summary>
-    private const int RoomPerByte = 3;
-
     /// <summary>The page size limit if <c>body_size_limit</c> is not set: about a million samples.</summary>
     public const long BytesMax = 128L * 1024 * 1024;
 
@@ -34,7 +31,7 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
     public async ValueTask<bool> TryReadAsync(Stream body, long limit, CancellationToken cancel)
     {
         var setting = (int)Math.Min(limit, Array.MaxLength - 1);
-        Limit = Room?.Fit(setting, RoomPerByte) ?? new MemoryLimit(setting, setting, RoomPerByte);
+        Limit = Room?.Fit(setting, MemoryCosts.PageByte) ?? new MemoryLimit(setting, setting, MemoryCosts.PageByte);
         _bytesMax = Limit.Value + 1;
         while (true)
         {
