@@ -18,6 +18,7 @@ internal static unsafe partial class LibC
     public const uint StatxBasicAndBirth = 0xfff;
 
     public const int SeekData = 3;
+    public const int AllocatorMapThreshold = -3;
 
     public const int ErrorNotPermitted = 1;
     public const int ErrorNotFound = 2;
@@ -107,6 +108,9 @@ internal static unsafe partial class LibC
 
     [LibraryImport("libc", EntryPoint = "madvise", SetLastError = true)]
     public static partial int Advise(nuint address, nuint length, int advice);
+
+    [LibraryImport("libc", EntryPoint = "mallopt")]
+    public static partial int SetAllocatorOption(int option, int value);
 
     [LibraryImport("libc", EntryPoint = "dup", SetLastError = true)]
     public static partial int Duplicate(int descriptor);

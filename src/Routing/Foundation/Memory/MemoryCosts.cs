@@ -49,7 +49,11 @@ internal static class MemoryCosts
     /// should take a quarter of the room.</summary>
     public const int FetchedByte = 128;
 
-    /// <summary>What librdkafka adds to each message, outside the heap but within the memory limit.</summary>
+    /// <summary>One byte of a batch that librdkafka has decompressed. It is outside the heap but within the memory
+    /// limit, and the heap's garbage does not make way for it.</summary>
+    public const double DecompressedByte = 1.5;
+
+    /// <summary>What librdkafka adds to each message.</summary>
     public const int FetchedMessage = 400;
 
     /// <summary>A pushed series in the caches of its receiver, of a relabeling component and of its destination. It is

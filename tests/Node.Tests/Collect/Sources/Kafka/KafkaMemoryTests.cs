@@ -38,7 +38,7 @@ public sealed class KafkaMemoryTests : KafkaTrial
 
         var fault = await RefusalAsync();
         Assert.Equal(("logs [[0]]", "1", "21"), (fault.Subject, fault["offset"], fault["next"]));
-        Assert.InRange(long.Parse(fault["size"], CultureInfo.InvariantCulture), 20 * Mebibyte, 23 * Mebibyte);
+        Assert.InRange(long.Parse(fault["size"], CultureInfo.InvariantCulture), 30 * Mebibyte, 33 * Mebibyte);
         Assert.Equal($"{128 * Mebibyte}", fault["memory"]);
         Produce("other", "beside");
         Assert.Equal(["before", "beside"], await Graph.Receiver.LinesAsync(2));
@@ -51,15 +51,15 @@ public sealed class KafkaMemoryTests : KafkaTrial
     {
         Room.Keep(10 * Mebibyte);
         Produce("logs", "before");
-        ProduceLarge(CompressionType.Gzip, mebibytes: 12);
+        ProduceLarge(CompressionType.Gzip, mebibytes: 8);
         await LoadAsync();
         await RefusalAsync();
 
         Room.Free(10 * Mebibyte);
         Skip(TimeSpan.FromMinutes(1));
 
-        await CommittedAsync(13);
-        Assert.Equal([6, .. Enumerable.Repeat(Mebibyte, 12)], Graph.Receiver.Lines.Select(line => line.Length));
+        await CommittedAsync(9);
+        Assert.Equal([6, .. Enumerable.Repeat(Mebibyte, 8)], Graph.Receiver.Lines.Select(line => line.Length));
         Assert.Empty(Faults);
     }
 
@@ -88,12 +88,12 @@ public sealed class KafkaMemoryTests : KafkaTrial
         for (var partition = 0; partition < partitions; partition++)
         {
             for (var batch = 0; batch < 2; batch++)
-                ProduceLarge(CompressionType.Zstd, mebibytes: 9, new TopicPartition("wide", partition), $"{batch}");
+                ProduceLarge(CompressionType.Zstd, mebibytes: 7, new TopicPartition("wide", partition), $"{batch}");
         }
 
         await LoadAsync("topics = [\"wide\"]");
 
-        var lines = await Graph.Receiver.LinesAsync(partitions * 2 * 9);
+        var lines = await Graph.Receiver.LinesAsync(partitions * 2 * 7);
         Assert.Equal(lines.Count, lines.Distinct().Count());
         Assert.Equal(0, Count("weir_source_kafka_errors_total", "too_large"));
         await Graph.UntilAsync("free memory", () => Room.KeptBytes == 0);

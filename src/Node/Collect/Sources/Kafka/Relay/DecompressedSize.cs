@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
-using System.Runtime.InteropServices;
 using Weir.Protocol.Collections;
 using Weir.Protocol.Snappy;
 using ZstdSharp;
@@ -20,21 +19,28 @@ internal static class DecompressedSize
     private static readonly byte[] SnappyJavaMark = [0x82, .. "SNAPPY\0"u8];
 
     /// <param name="bytesMax">A result above this may be less than the real size.</param>
-    public static long Of(Codec codec, ReadOnlyMemory<byte> data, long bytesMax) => codec switch
+    public static long Of(Codec codec, ReadOnlySpan<byte> data, long bytesMax) => codec switch
     {
         Codec.Gzip => OfGzip(data, bytesMax),
-        Codec.Snappy => OfSnappy(data.Span),
-        Codec.Lz4 => OfLz4(data.Span),
-        Codec.Zstd => OfZstd(data.Span),
+        Codec.Snappy => OfSnappy(data),
+        Codec.Lz4 => OfLz4(data),
+        Codec.Zstd => OfZstd(data),
         _ => 0,
     };
 
     /// <remarks>The size in gzip's trailer is of no use, because it covers only the last of several members.</remarks>
-    private static long OfGzip(ReadOnlyMemory<byte> data, long bytesMax)
+    private static unsafe long OfGzip(ReadOnlySpan<byte> data, long bytesMax)
     {
-        _ = MemoryMarshal.TryGetArray(data, out var array);
-        using var gzip = new GZipStream(
-            new MemoryStream(array.Array!, array.Offset, array.Count), CompressionMode.Decompress);
+        if (data.IsEmpty) return 0;
+        fixed (byte* start = data)
+        {
+            using var gzip = new GZipStream(new UnmanagedMemoryStream(start, data.Length), CompressionMode.Decompress);
+            return Count(gzip, bytesMax);
+        }
+    }
+
+    private static long Count(GZipStream gzip, long bytesMax)
+    {
         var scratch = BufferPool.Rent(ScratchBytes);
         var size = 0L;
         try

@@ -109,8 +109,9 @@ internal sealed class FetchFilter(FrameCopy frame, int version, FetchedMemory me
         ReservedBytes += compressed;
         await frame.CopyAsync(size - (frame.Length - start));
 
-        var contents = RecordBatch.Measure(frame.GetFrom(start), Math.Max(memory.Room.BytesMax, MeasuredBytesMax));
-        var parsed = contents.DecompressedBytes + contents.Messages * MemoryCosts.FetchedMessage;
+        var contents = RecordBatch.Measure(frame.GetFrom(start).Span, Math.Max(memory.Room.BytesMax, MeasuredBytesMax));
+        var parsed = (long)(contents.DecompressedBytes * MemoryCosts.DecompressedByte)
+            + contents.Messages * MemoryCosts.FetchedMessage;
         admission = memory.Reserve(compressed, compressed + parsed);
         if (admission == Admission.Granted) ReservedBytes += parsed;
         else

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Weir.Node.OperatingSystem;
 using Weir.Protocol.Collections;
 
 namespace Weir.Node.Collect.Sources.Kafka.Relay;
@@ -13,34 +14,22 @@ internal sealed class FrameCopy(Stream source, int unread, bool isFlexible, Canc
     /// <summary>The size and the correlation id.</summary>
     public const int HeaderBytes = 8;
 
-    /// <summary>The buffer grows by up to this much more than a field needs, so an ordinary response is allocated
-    /// once.</summary>
-    private const int SpareBytesMax = 4 * 1024 * 1024;
-
     private const int SkipBytes = 64 * 1024;
     private const int VarintBytesMax = 5;
 
-    private byte[] _bytes = BufferPool.Rent(HeaderBytes);
+    private readonly NativeBuffer _buffer = new((int)Math.Min((long)HeaderBytes + unread, int.MaxValue));
 
     /// <summary>The size of the copy, with its header. Lowering it discards the last fields.</summary>
     public int Length { get; set; } = HeaderBytes;
 
     public int Unread { get; private set; } = unread;
 
-    public Memory<byte> GetFrom(int start) => _bytes.AsMemory(start..Length);
+    public Memory<byte> GetFrom(int start) => _buffer.Memory[start..Length];
 
     public async ValueTask CopyAsync(int count)
     {
         Take(count);
-        if (count > _bytes.Length - Length)
-        {
-            var grown = BufferPool.Rent(Length + count + Math.Min(Unread, SpareBytesMax));
-            _bytes.AsSpan(0, Length).CopyTo(grown);
-            BufferPool.Return(_bytes);
-            _bytes = grown;
-        }
-
-        await source.ReadExactlyAsync(_bytes.AsMemory(Length, count), cancel);
+        await source.ReadExactlyAsync(_buffer.Memory.Slice(Length, count), cancel);
         Length += count;
     }
 
@@ -70,7 +59,7 @@ internal sealed class FrameCopy(Stream source, int unread, bool isFlexible, Canc
     /// accepts.</summary>
     public void SetLength(Range place, int length)
     {
-        var field = _bytes.AsSpan(place);
+        var field = _buffer.GetSpan()[place];
         if (!isFlexible)
         {
             BinaryPrimitives.WriteInt32BigEndian(field, length);
@@ -95,16 +84,12 @@ internal sealed class FrameCopy(Stream source, int unread, bool isFlexible, Canc
     /// <summary>Fills in the header, and returns the whole copy.</summary>
     public ReadOnlyMemory<byte> Finish(int correlationId)
     {
-        BinaryPrimitives.WriteInt32BigEndian(_bytes, Length - sizeof(int));
-        BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(sizeof(int)), correlationId);
+        BinaryPrimitives.WriteInt32BigEndian(_buffer.GetSpan(), Length - sizeof(int));
+        BinaryPrimitives.WriteInt32BigEndian(_buffer.GetSpan()[sizeof(int)..], correlationId);
         return GetFrom(0);
     }
 
-    public void Dispose()
-    {
-        BufferPool.Return(_bytes);
-        _bytes = [];
-    }
+    public void Dispose() => ((IDisposable)_buffer).Dispose();
 
     private async ValueTask<int> CopyVarintAsync()
     {
@@ -112,7 +97,7 @@ internal sealed class FrameCopy(Stream source, int unread, bool isFlexible, Canc
         for (var i = 0; i < VarintBytesMax; i++)
         {
             await CopyAsync(1);
-            var last = _bytes[Length - 1];
+            var last = _buffer.GetSpan()[Length - 1];
             value |= (last & 0x7FL) << (7 * i);
             if (last < 0x80) return (int)Math.Min(value, int.MaxValue);
         }

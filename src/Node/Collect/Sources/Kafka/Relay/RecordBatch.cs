@@ -45,30 +45,29 @@ internal static class RecordBatch
 
     /// <param name="bytesMax">A result above this may be less than the real size.</param>
     /// <returns>Nothing for a batch that librdkafka does not parse, because it is incomplete or corrupt.</returns>
-    public static BatchContents Measure(ReadOnlyMemory<byte> batch, long bytesMax)
+    public static BatchContents Measure(ReadOnlySpan<byte> batch, long bytesMax)
     {
-        var span = batch.Span;
-        if (span.Length < OldMessageBytesMin || GetSize(span) != span.Length) return default;
-        if (span[FormatAt] < CurrentFormat) return MeasureOld(batch, bytesMax);
-        if (span.Length < HeaderBytes) return default;
-        if (Crc32C.Of(span[AttributesAt..]) != BinaryPrimitives.ReadUInt32BigEndian(span[ChecksumAt..]))
+        if (batch.Length < OldMessageBytesMin || GetSize(batch) != batch.Length) return default;
+        if (batch[FormatAt] < CurrentFormat) return MeasureOld(batch, bytesMax);
+        if (batch.Length < HeaderBytes) return default;
+        if (Crc32C.Of(batch[AttributesAt..]) != BinaryPrimitives.ReadUInt32BigEndian(batch[ChecksumAt..]))
             return default;
 
         // Brokers verify the count when they accept a batch.
-        var codec = (Codec)(span[AttributesAt + 1] & CodecMask);
+        var codec = (Codec)(batch[AttributesAt + 1] & CodecMask);
         return new BatchContents(
             DecompressedSize.Of(codec, batch[HeaderBytes..], bytesMax),
-            BinaryPrimitives.ReadUInt32BigEndian(span[CountAt..]));
+            BinaryPrimitives.ReadUInt32BigEndian(batch[CountAt..]));
     }
 
-    private static BatchContents MeasureOld(ReadOnlyMemory<byte> message, long bytesMax)
+    private static BatchContents MeasureOld(ReadOnlySpan<byte> message, long bytesMax)
     {
-        var span = message.Span;
-        var keyAt = span[FormatAt] == 0 ? OldKeyAt : OldKeyAt + sizeof(long);
-        if (!BinaryPrimitives.TryReadInt32BigEndian(span[keyAt..], out var keyLength)) return default;
+        var keyAt = message[FormatAt] == 0 ? OldKeyAt : OldKeyAt + sizeof(long);
+        if (!BinaryPrimitives.TryReadInt32BigEndian(message[keyAt..], out var keyLength)) return default;
         var valueAt = keyAt + sizeof(int) + Math.Max(keyLength, 0L) + sizeof(int);
-        if (valueAt > span.Length) return default;
-        var size = DecompressedSize.Of((Codec)(span[OldAttributesAt] & CodecMask), message[(int)valueAt..], bytesMax);
+        if (valueAt > message.Length) return default;
+        var codec = (Codec)(message[OldAttributesAt] & CodecMask);
+        var size = DecompressedSize.Of(codec, message[(int)valueAt..], bytesMax);
         return new BatchContents(size, Math.Max(size / OldMessageBytesMin, 1));
     }
 }

@@ -28,7 +28,7 @@ public sealed class FetchFilterTests
 
         Assert.Equal(response, copy);
         Assert.Null(filter.Refused);
-        var parsed = 2000 + 10 * MemoryCosts.FetchedMessage;
+        var parsed = 3000 + 10 * MemoryCosts.FetchedMessage;
         Assert.Equal(2 * (2 * Small.Length + parsed) + 2 * (40 + 5), filter.ReservedBytes);
     }
 
@@ -40,7 +40,7 @@ public sealed class FetchFilterTests
             version, Response(version, [(0, [.. Small, .. Huge, .. Small]), (0, [.. Huge, .. Small]), (0, Small)]));
 
         Assert.Equal(Response(version, [(0, Small), (Refusal, []), (0, Small)]), copy);
-        var bytes = 2 * Huge.Length + 20 * Mebibyte + 90 * MemoryCosts.FetchedMessage;
+        var bytes = 2 * Huge.Length + 30 * Mebibyte + 90 * MemoryCosts.FetchedMessage;
         Assert.Equal(new RefusedBatch(1, 100, bytes), filter.Refused);
     }
 
@@ -53,16 +53,14 @@ public sealed class FetchFilterTests
     }
 
     [Fact]
-    public void A_huge_uncompressed_batch_is_refused_without_being_stored()
+    public void A_huge_uncompressed_batch_is_refused_by_its_header()
     {
         var response = Response(16, [(0, Batch(7, 1, 20 * Mebibyte, isCompressed: false)), (0, Small)]);
-        var before = GC.GetAllocatedBytesForCurrentThread();
 
         var (copy, filter) = Filter(16, response);
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10 * Mebibyte);
         Assert.Equal(Response(16, [(Refusal, []), (0, Small)]), copy);
-        Assert.Equal(8, filter.Refused?.NextOffset);
+        Assert.Equal(new RefusedBatch(0, 8, 2 * (61 + 20 * Mebibyte)), filter.Refused);
     }
 
     [Theory]
@@ -81,7 +79,7 @@ public sealed class FetchFilterTests
     [Fact]
     public void Batches_that_fit_only_in_turn_are_left_for_the_next_fetch_without_an_error()
     {
-        var large = Batch(0, 1, 10 * Mebibyte);
+        var large = Batch(0, 1, 7 * Mebibyte);
 
         var (copy, filter) = Filter(12, Response(12, [(0, [.. large, .. large]), (0, large)], lengthWidth: 3));
 
