@@ -27,6 +27,8 @@ internal sealed class SourceMemory(long heapBytes)
 
     public HeapRoom Room { get; } = new(heapBytes);
 
+    public PageMemory Pages { get; } = new(new HeapRoom(heapBytes).BytesMax);
+
     public long BytesMax { get; init; } = Math.Min(heapBytes / HeapPerBudget, BudgetBytesMax);
 
     /// <summary>What each component can reserve, whatever the other components hold.</summary>

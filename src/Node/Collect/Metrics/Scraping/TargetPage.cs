@@ -9,19 +9,17 @@ namespace Weir.Node.Collect.Metrics.Scraping;
 /// pool.</param>
 internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDisposable
 {
-    private const int BytesMin = 16 * 1024;
-
     /// <summary>The page size limit if <c>body_size_limit</c> is not set: about a million samples.</summary>
     public const long BytesMax = 128L * 1024 * 1024;
 
     private byte[] _bytes = []; // allocated only when the target responds, which can take seconds
     private int _used;
-    private int _bytesMax = int.MaxValue; // the body size limit plus 1; the buffer stops doubling there
+    private int _counted;
 
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _used);
 
     /// <summary>Null if only the configured limit applies.</summary>
-    public HeapRoom? Room { get; init; }
+    public PageMemory? Memory { get; init; }
 
     /// <summary>The size limit of the last read, which the heap may have lowered.</summary>
     public MemoryLimit Limit { get; private set; }
@@ -31,11 +29,11 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
     public async ValueTask<bool> TryReadAsync(Stream body, long limit, CancellationToken cancel)
     {
         var setting = (int)Math.Min(limit, Array.MaxLength - 1);
-        Limit = Room?.Fit(setting, MemoryCosts.PageByte) ?? new MemoryLimit(setting, setting, MemoryCosts.PageByte);
-        _bytesMax = Limit.Value + 1;
+        Limit = new MemoryLimit(setting, setting, MemoryCosts.PageByte);
         while (true)
         {
-            var read = await body.ReadAsync(GetMemory(), cancel);
+            if (_used == _bytes.Length && !TryGrow(setting)) return false;
+            var read = await body.ReadAsync(_bytes.AsMemory(_used), cancel);
             if (read == 0) return true;
             _used += read;
             if (_used > Limit.Value) return false;
@@ -46,7 +44,8 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
 
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
-        if (_bytes.Length - _used < Math.Max(sizeHint, 1)) Grow(sizeHint);
+        var needed = _used + Math.Max(sizeHint, 1);
+        if (needed > _bytes.Length) Allocate(Math.Max(GetNextSize(), needed));
         return _bytes.AsMemory(_used);
     }
 
@@ -57,12 +56,25 @@ internal sealed class TargetPage(int expected = 0) : IBufferWriter<byte>, IDispo
         BufferPool.Return(_bytes);
         _bytes = [];
         _used = 0;
+        Memory?.Resize(ref _counted, 0);
     }
 
-    private void Grow(int sizeHint)
+    private int GetNextSize() => _bytes.Length == 0
+        ? Math.Max(expected, PageMemory.BytesMin) : (int)Math.Min(_bytes.Length * 2L, Array.MaxLength);
+
+    /// <summary>Grows the buffer up to one byte more than the limit, which shows that a body is too large.</summary>
+    private bool TryGrow(int setting)
     {
-        var wanted = _bytes.Length == 0 ? Math.Max(expected, BytesMin) : Math.Min(_bytes.Length * 2L, _bytesMax);
-        var grown = BufferPool.Rent((int)Math.Max(wanted, _used + Math.Max(sizeHint, 1)));
+        Limit = Memory?.Grow(ref _counted, GetNextSize(), setting) ?? Limit;
+        if (_used > Limit.Value) return false;
+        Allocate(Math.Min(GetNextSize(), Limit.Value + 1));
+        Memory?.Resize(ref _counted, _bytes.Length);
+        return true;
+    }
+
+    private void Allocate(int bytes)
+    {
+        var grown = BufferPool.Rent(bytes);
         Written.CopyTo(grown);
         BufferPool.Return(_bytes);
         _bytes = grown;

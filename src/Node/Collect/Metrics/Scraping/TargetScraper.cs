@@ -156,7 +156,7 @@ internal sealed class TargetScraper(
 
         if (_last.At is { } before) metrics.Began(target.Interval, at - before);
         var (samples, started) = (_samples!, host.Time.GetTimestamp());
-        using var page = new TargetPage(_pageBytes) { Room = host.Events.Memory.Room };
+        using var page = new TargetPage(_pageBytes) { Memory = host.Events.Memory.Pages };
         (_fetchStarted, _isFetching) = (started, true);
         var answer = job.Refusal.Length > 0
             ? PageAnswer.Failed(ScrapeFailure.TargetLimit, job.Refusal)
