@@ -23,6 +23,10 @@ internal sealed class BrokerRelay(TlsOptions? tls, FetchedMemory memory, TimeSpa
     /// <summary>The timeout for connecting and for the TLS handshake together.</summary>
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(20);
 
+    /// <summary>While no broker works, librdkafka reconnects 20 times a second. That many handshakes would take a fifth
+    /// of a core.</summary>
+    private static readonly TimeSpan TlsRetryDelay = TimeSpan.FromSeconds(1);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentDictionary<Task, bool> _connections = new();
 
@@ -73,29 +77,40 @@ internal sealed class BrokerRelay(TlsOptions? tls, FetchedMemory memory, TimeSpa
     {
         await using (library)
         {
-            await using var remote = await TryOpenAsync(broker);
-            if (remote is null) return;
-            try
+            if (await RelayAsync(library, broker) is not { } failure) return;
+            _failures[broker] = new Error(failure.Code, $"{broker}: {failure.Reason}");
+            if (failure.Code == ErrorCode.Local_Ssl) await Task.Delay(TlsRetryDelay, time, _stop.Token);
+        }
+    }
+
+    /// <returns>Null if an open connection was closed. librdkafka decides whether that is an error.</returns>
+    private async Task<Error?> RelayAsync(Stream library, string broker)
+    {
+        var (remote, failure) = await OpenAsync(broker);
+        if (remote is null) return failure;
+        try
+        {
+            await using (remote)
             {
                 var connection = new RelayedConnection(library, remote, memory, waitMax, batch => _refused = batch);
                 await connection.RunAsync(_stop.Token);
             }
-            catch (Exception failed) when (failed is InvalidDataException or OutOfMemoryException)
-            {
-                Fail(broker, ErrorCode.Local_Transport, failed.Message);
-            }
-            catch (Exception failed) when (failed is IOException or AuthenticationException)
-            {
-                // With TLS 1.3, a broker rejects a client's certificate only after the handshake. librdkafka decides
-                // whether any other closed connection is an error.
-                if (FailureText.Find<CryptographicException>(failed) is not null)
-                    Fail(broker, ErrorCode.Local_Ssl, FailureText.Of(failed));
-            }
         }
+        catch (Exception failed) when (failed is InvalidDataException or OutOfMemoryException)
+        {
+            return new Error(ErrorCode.Local_Transport, failed.Message);
+        }
+        catch (Exception failed) when (failed is IOException or AuthenticationException)
+        {
+            // With TLS 1.3, a broker rejects a client's certificate only after the handshake.
+            if (FailureText.Find<CryptographicException>(failed) is not null)
+                return new Error(ErrorCode.Local_Ssl, FailureText.Of(failed));
+        }
+
+        return null;
     }
 
-    /// <returns>Null after a failure.</returns>
-    private async Task<Stream?> TryOpenAsync(string broker)
+    private async Task<(Stream? Stream, Error? Failure)> OpenAsync(string broker)
     {
         using var timeout = new CancellationTokenSource(ConnectTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, timeout.Token);
@@ -107,27 +122,22 @@ internal sealed class BrokerRelay(TlsOptions? tls, FetchedMemory memory, TimeSpa
         {
             var options = tls is null ? null : new TlsMaterial(tls).ToClientOptions();
             var stream = await Dialer.DialAsync(new DnsEndPoint(host, port), tick: null, either.Token);
-            if (options is null) return stream;
+            if (options is null) return (stream, null);
             code = ErrorCode.Local_Ssl;
             options.TargetHost ??= host;
-            return await Dialer.SecureAsync(stream, options, either.Token);
+            return (await Dialer.SecureAsync(stream, options, either.Token), null);
         }
         catch (ComponentException unreadable)
         {
-            Fail(broker, ErrorCode.Local_Ssl, unreadable.Message);
+            return (null, new Error(ErrorCode.Local_Ssl, unreadable.Message));
         }
         catch (Exception failed) when (failed is SocketException or IOException or AuthenticationException)
         {
-            Fail(broker, code, FailureText.Of(failed));
+            return (null, new Error(code, FailureText.Of(failed)));
         }
         catch (OperationCanceledException)
         {
-            Fail(broker, code, $"no response within {ConnectTimeout.TotalSeconds} s");
+            return (null, new Error(code, $"no response within {ConnectTimeout.TotalSeconds} s"));
         }
-
-        return null;
     }
-
-    private void Fail(string broker, ErrorCode code, string reason) =>
-        _failures[broker] = new Error(code, $"{broker}: {reason}");
 }
