@@ -43,8 +43,12 @@ internal sealed class HeapRoom(long heapBytes)
 
     /// <summary>Lowers a limit to the number of items that fit.</summary>
     /// <param name="bytesEach">From <see cref="MemoryCosts"/>.</param>
-    public MemoryLimit Fit(int setting, long bytesEach) =>
-        new((int)Math.Min(Math.Max(BytesMax / bytesEach, 1), setting), setting, bytesEach);
+    /// <param name="otherBytes">The part of the room that is not available to these items.</param>
+    public MemoryLimit Fit(int setting, long bytesEach, long otherBytes = 0)
+    {
+        var fitting = Math.Max((BytesMax - otherBytes) / bytesEach, 1);
+        return new MemoryLimit((int)Math.Min(fitting, setting), setting, bytesEach) { OtherBytes = otherBytes };
+    }
 
     /// <returns>False, with nothing changed, if the room is full.</returns>
     public bool TryKeep(long bytes)

@@ -19,7 +19,7 @@ public sealed class TargetGroupCache
     private Dictionary<UInt128, TargetGroup> _current = [];
 
     /// <summary>The memory of the targets of the last version that was read, in JSON or YAML.</summary>
-    internal long Bytes { get; set; }
+    internal long Bytes { get; private set; }
 
     /// <param name="json">The text of one group.</param>
     internal TargetGroup GetOrAdd(ReadOnlySpan<byte> json, Func<TargetGroup> read)
@@ -31,9 +31,13 @@ public sealed class TargetGroupCache
     }
 
     /// <summary>Forgets the groups that the version which has just been read no longer has.</summary>
-    internal void EndVersion()
+    internal void EndVersion(long bytes)
     {
+        Bytes = bytes;
         _last = _current;
         _current = new Dictionary<UInt128, TargetGroup>(_last.Count);
     }
+
+    /// <summary>Forgets the groups of a version that was not read to its end.</summary>
+    internal void Abandon() => _current.Clear();
 }

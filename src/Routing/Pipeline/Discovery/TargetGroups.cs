@@ -34,25 +34,24 @@ internal static class TargetGroups
         TargetGroupCache? cache = null, HeapRoom? room = null, long otherBytes = 0)
     {
         room ??= HeapRoom.OfProcess;
-        var size = room.Fit(text.Length, isYaml ? MemoryCosts.YamlTargetsByte : MemoryCosts.JsonTargetsByte);
+        cache ??= new TargetGroupCache();
+        var bytesPerCharacter = isYaml ? MemoryCosts.YamlTargetsByte : MemoryCosts.JsonTargetsByte;
+        var size = room.Fit(text.Length, bytesPerCharacter, otherBytes);
         if (size.IsLowered) throw new ComponentException(size.CreateFault("bytes of a target list", NotRead));
         try
         {
             text = text.TrimStart(ByteOrderMark);
             var reading = new Reading(extra, Math.Max(room.BytesMax - otherBytes, 0));
             var groups = isYaml ? ReadAll(AlloyYaml.Parse(text, asText: true), reading)
-                : ReadJson(text, reading, cache ?? new TargetGroupCache());
+                : ReadJson(text, reading, cache);
             if (reading.Bytes > reading.BytesMax)
             {
                 var bytesEach = (long)Math.Ceiling((double)reading.Bytes / reading.Targets);
-                var limit = new MemoryLimit((int)(reading.BytesMax / bytesEach), reading.Targets, bytesEach)
-                {
-                    OtherBytes = otherBytes,
-                };
+                var limit = room.Fit(reading.Targets, bytesEach, otherBytes);
                 throw new ComponentException(limit.CreateFault("targets of a list", NotRead));
             }
 
-            cache?.Bytes = reading.Bytes;
+            cache.EndVersion(reading.Bytes);
             targets = [.. groups.SelectMany(group => group.Targets!)];
             problem = "";
             warning = DescribeUnknownKey(groups);
@@ -64,6 +63,10 @@ internal static class TargetGroups
             (targets, problem, warning) = ([], wrong.Message, "");
             if (isYaml) problem = YamlCharacters.Explain(text, problem);
             return false;
+        }
+        finally
+        {
+            cache.Abandon();
         }
     }
 
@@ -78,18 +81,11 @@ internal static class TargetGroups
         var root = document.RootElement;
         if (root.ValueKind != JsonValueKind.Array)
             return ReadAll(EncodingFunctions.ToValue(root, asText: true), reading);
-        try
-        {
-            return
-            [
-                .. root.EnumerateArray().Select(group => cache.GetOrAdd(JsonMarshal.GetRawUtf8Value(group),
-                    () => ReadGroup(EncodingFunctions.ToValue(group, asText: true), reading))).Select(reading.Count),
-            ];
-        }
-        finally
-        {
-            cache.EndVersion();
-        }
+        return
+        [
+            .. root.EnumerateArray().Select(group => cache.GetOrAdd(JsonMarshal.GetRawUtf8Value(group),
+                () => ReadGroup(EncodingFunctions.ToValue(group, asText: true), reading))).Select(reading.Count),
+        ];
     }
 
     private static TargetGroup ReadGroup(Value element, Reading reading)

@@ -25,6 +25,10 @@ public sealed class TargetGroupsTests
         var cache = new TargetGroupCache();
         var before = ReadVersion("""[{"targets":["a:1"]},{"targets":["b:1"]}]""");
         Assert.False(TargetGroups.TryRead("""[{"targets":["b:1"]},{""", false, From, out _, out _, out _, cache));
+        // A refused version does not replace the groups in the cache either.
+        var many = string.Join(',', Enumerable.Range(0, 6000).Select(i => $$"""{"targets":["h{{i}}"]}"""));
+        Assert.Throws<ComponentException>(
+            () => TargetGroups.TryRead($"[{many}]", false, From, out _, out _, out _, cache, new HeapRoom(16 << 20)));
 
         var after = ReadVersion("""[{"targets":["b:1"],"labels":{"env":"dev"}},{"targets":["a:1"]}]""");
 
