@@ -29,12 +29,19 @@ public abstract class PolledComponent<TOptions> : Component<TOptions>
     public override async Task RunAsync(CancellationToken cancel)
     {
         await using var stopping = cancel.Register(_wake.Pulse);
-        while (true)
+        try
         {
-            await _wake.WaitAsync(CommonPeriod.Rest(PeriodOf(Volatile.Read(ref _options)!), Time));
-            cancel.ThrowIfCancellationRequested();
-            await LookAgainAsync(cancel);
-            await Task.Delay(GapMin, Time, cancel);
+            while (true)
+            {
+                await _wake.WaitAsync(CommonPeriod.Rest(PeriodOf(Volatile.Read(ref _options)!), Time));
+                cancel.ThrowIfCancellationRequested();
+                await LookAgainAsync(cancel);
+                await Task.Delay(GapMin, Time, cancel);
+            }
+        }
+        finally
+        {
+            Wake(); // a poll that has crashed is repeated at the restart, not an interval later
         }
     }
 
