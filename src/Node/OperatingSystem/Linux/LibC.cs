@@ -112,6 +112,9 @@ internal static unsafe partial class LibC
     [LibraryImport("libc", EntryPoint = "mallopt")]
     public static partial int SetAllocatorOption(int option, int value);
 
+    [LibraryImport("libc", EntryPoint = "malloc_trim")]
+    public static partial int TrimAllocator(nuint keptBytes);
+
     [LibraryImport("libc", EntryPoint = "dup", SetLastError = true)]
     public static partial int Duplicate(int descriptor);
 

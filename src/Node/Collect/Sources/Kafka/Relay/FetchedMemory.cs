@@ -1,3 +1,4 @@
+using Weir.Node.OperatingSystem.Linux;
 using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.Collect.Sources.Kafka.Relay;
@@ -44,6 +45,7 @@ internal sealed class FetchedMemory(HeapRoom room, TimeProvider time)
     private TaskCompletionSource? _freed;
     private bool _hasPostponed;
     private long _messagesRead;
+    private long _untrimmedBytes;
 
     public HeapRoom Room => room;
 
@@ -117,7 +119,7 @@ internal sealed class FetchedMemory(HeapRoom room, TimeProvider time)
     /// <summary>Counts a message that has left librdkafka's queue. Only the member's thread calls this.</summary>
     public void CountMessage() => Volatile.Write(ref _messagesRead, _messagesRead + 1);
 
-    /// <summary>Frees the responses whose messages have all been read.</summary>
+    /// <summary>Frees the responses whose messages have all been read. Only the member's thread calls this.</summary>
     /// <param name="isQueueEmpty">Whether a poll has just returned nothing.</param>
     public void Release(bool isQueueEmpty)
     {
@@ -130,7 +132,15 @@ internal sealed class FetchedMemory(HeapRoom room, TimeProvider time)
                 if (response.ReadAt is null || (!isQueueEmpty && _messagesRead < response.ReadAt)) continue;
                 _responses.RemoveAt(i);
                 Free(response.Bytes);
+                _untrimmedBytes += response.Bytes;
                 _hasPostponed = false;
+            }
+
+            if (_untrimmedBytes >= _shareBytes)
+            {
+                // glibc keeps freed messages for the thread of their broker, where other brokers cannot use them.
+                _ = LibC.TrimAllocator(0);
+                _untrimmedBytes = 0;
             }
 
             if (_freed is null || IsFull) return;
