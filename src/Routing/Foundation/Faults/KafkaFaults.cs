@@ -29,7 +29,8 @@ internal static class KafkaFaults
     {
         Meaning = "The TLS handshake with the brokers fails.",
         Cause = "TLS failed: {error}",
-        Remedy = "check tls_config, and that this port uses TLS",
+        Remedy = "check that this port uses TLS, and check tls_config: ca_file for the brokers' certificates, and "
+            + "cert_file if they require one from the client",
     };
 
     public static readonly FaultKind AuthenticationFailed = new("kafka.authentication_failed", FaultLevel.Error)
@@ -89,8 +90,9 @@ internal static class KafkaFaults
     {
         Meaning = "A producer's batch does not fit into Weir's memory after decompression. Its partition is paused "
             + "and retried every minute, and the other partitions are read.",
-        Cause = "{subject} is paused at offset {offset}: its next batch needs {size:bytes} of memory",
-        Remedy = "raise Weir's memory limit to {memory:bytes}, and lower the producer's batch size. Or skip the "
+        Cause = "partition {partition} of the topic {topic} is paused at offset {offset}: its next batch needs "
+            + "{size:bytes}, but the memory limit leaves room for only {room:bytes}",
+        Remedy = "restart Weir with a memory limit of {memory:bytes}, and lower the producer's batch size. Or skip the "
             + "batch, which loses its messages: stop the group's members, and run `kafka-consumer-groups.sh "
             + "--bootstrap-server {broker} --group {group} --topic {topic}:{partition} --reset-offsets --to-offset "
             + "{next} --execute`",

@@ -9,6 +9,11 @@ internal sealed class KeptMemory(HeapRoom room, long guaranteedBytes)
 
     public long Bytes { get; private set; }
 
+    public long OtherBytes => room.KeptBytes - Bytes;
+
+    /// <summary>The largest size that the owner can get now.</summary>
+    public long BytesMax => Math.Max(room.BytesMax - OtherBytes, guaranteedBytes);
+
     /// <returns>False, with nothing changed, if the room is full.</returns>
     public bool TryResize(long bytes)
     {
@@ -30,5 +35,5 @@ internal sealed class KeptMemory(HeapRoom room, long guaranteedBytes)
     /// <param name="count">The items that the owner has.</param>
     /// <param name="wanted">The items that it may have with enough memory.</param>
     public MemoryLimit DescribeLimit(int count, int wanted, long bytesEach) =>
-        new(count, wanted, bytesEach) { OtherBytes = room.KeptBytes - Bytes };
+        new(count, wanted, bytesEach) { OtherBytes = OtherBytes };
 }

@@ -4,8 +4,7 @@ namespace Weir.Routing.Foundation.Memory;
 /// <remarks>A component may reserve as much as it leaves free for the others, or 1/16 of the budget if that is more. A
 /// component that holds nothing can always make one reservation, of any size. So a component under backpressure never
 /// starves another one. Thread-safe.</remarks>
-/// <param name="heapBytes">The most that the process can allocate.</param>
-internal sealed class SourceMemory(long heapBytes)
+internal sealed class SourceMemory
 {
     /// <summary>A read of this size needs no reservation, so each file and connection can always make
     /// progress.</summary>
@@ -18,6 +17,10 @@ internal sealed class SourceMemory(long heapBytes)
 
     private const int GuaranteedParts = 16;
 
+    /// <summary>Enough for the largest batch of librdkafka's producer with default settings: 1 MB in 10,000
+    /// messages.</summary>
+    private const int FetchedBytesGuaranteed = 8 * 1024 * 1024;
+
     private readonly Dictionary<string, MemoryAccount> _accounts = new(StringComparer.Ordinal);
 
     /// <summary>Follows the runtime's heap limit, which is 75 % of a container's memory limit.</summary>
@@ -25,11 +28,23 @@ internal sealed class SourceMemory(long heapBytes)
     {
     }
 
-    public HeapRoom Room { get; } = new(heapBytes);
+    /// <param name="heapBytes">The most that the process can allocate.</param>
+    public SourceMemory(long heapBytes)
+    {
+        Room = new HeapRoom(heapBytes);
+        Pages = new PageMemory(Room.BytesMax);
+        Fetched = new KeptMemory(Room, FetchedBytesGuaranteed);
+        BytesMax = Math.Min(heapBytes / HeapPerBudget, BudgetBytesMax);
+    }
 
-    public PageMemory Pages { get; } = new(new HeapRoom(heapBytes).BytesMax);
+    public HeapRoom Room { get; }
 
-    public long BytesMax { get; init; } = Math.Min(heapBytes / HeapPerBudget, BudgetBytesMax);
+    public PageMemory Pages { get; }
+
+    /// <summary>The batches that all Kafka sources have fetched and not yet read. Lock it for each use.</summary>
+    public KeptMemory Fetched { get; }
+
+    public long BytesMax { get; init; }
 
     /// <summary>What each component can reserve, whatever the other components hold.</summary>
     public long GuaranteedBytes => BytesMax / GuaranteedParts;

@@ -40,7 +40,7 @@ internal sealed class GroupMember : IDisposable
         _topics = new TopicChoice(options, _health, context.Host.Time, _settings.Heartbeat);
         var tls = options.Authentication.UsedTls;
         if (tls is not null) _ = new TlsMaterial(tls); // reports unusable files before any broker is reached
-        _memory = new FetchedMemory(context.Host.Events.Memory.Room, context.Host.Time);
+        _memory = new FetchedMemory(context.Host.Events.Memory.Fetched, context.Host.Time);
         _relay = new BrokerRelay(tls, _memory, _settings.Turn / 2, context.Host.Time);
         _callbacks = new KafkaCallbacks(_relay);
         var lines = new MessageLines(context);
@@ -54,15 +54,17 @@ internal sealed class GroupMember : IDisposable
     public IReadOnlyList<KafkaPartitionStatus> Partitions => _partitions.Status;
 
     /// <summary>Returns the backlog and faults of the assigned partitions. Thread-safe.</summary>
-    public SourceProgress ReadProgress() =>
-        new([.. _partitions.Readers.Select(reader => reader.Unread).Where(one => one.Amount > 0)], _ends.LastContact)
+    public SourceProgress ReadProgress()
+    {
+        var readers = _partitions.Readers;
+        // The backlog of a paused partition would be reported as a slow pipeline, with the wrong remedy.
+        var backlogs = readers.Where(reader => reader.Refusal is null).Select(reader => reader.Unread);
+        var refusals = readers.Select(reader => reader.Refusal).OfType<Fault>();
+        return new([.. backlogs.Where(backlog => backlog.Amount > 0)], _ends.LastContact)
         {
-            Faults =
-            [
-                .. _health.FindTimedFaults(_ends.Stall),
-                .. _partitions.Readers.Select(reader => reader.Refusal).OfType<Fault>(),
-            ],
+            Faults = [.. _health.FindTimedFaults(_ends.Stall), .. refusals],
         };
+    }
 
     /// <summary>Reads messages until it is cancelled. Then it leaves the group.</summary>
     /// <exception cref="ComponentException">librdkafka reported a fatal error.</exception>
@@ -247,9 +249,10 @@ internal sealed class GroupMember : IDisposable
         var batch = _relay.FindRefused(place.Partition, place.Offset);
         var reader = _partitions.Open(place.Topic, place.Partition);
         if (batch is null || reader is null) return;
+        var (room, memoryLimit) = _memory.DescribeLimit(batch.Bytes);
         var fault = KafkaFaults.BatchTooLarge.Create(reader.Partition.ToString())
             .With("offset", place.Offset.Value).With("size", batch.Bytes)
-            .With("memory", _memory.GetMemoryLimitFor(batch.Bytes))
+            .With("room", room).With("memory", memoryLimit)
             .With("broker", _context.Options().Brokers[0]).With("group", _context.Options().Group)
             .With("topic", place.Topic).With("partition", batch.Partition).With("next", batch.NextOffset);
         _health.Count(("too_large", fault));

@@ -55,6 +55,11 @@ public sealed class KafkaMemoryTests : KafkaTrial
         await LoadAsync();
         await RefusalAsync();
 
+        var source = (IProgressSource)Graph[Id].Component!;
+        var contact = source.ReadProgress().LastContact;
+        Skip(TimeSpan.FromSeconds(10));
+        await Graph.UntilAsync("the partition's end", () => source.ReadProgress().LastContact != contact);
+        Assert.Empty(source.ReadProgress().Unread); // it would be reported as a slow pipeline
         Room.Free(10 * Mebibyte);
         Skip(TimeSpan.FromMinutes(1));
 

@@ -137,7 +137,7 @@ internal sealed class BrokerRelay(TlsOptions? tls, FetchedMemory memory, TimeSpa
         }
         catch (OperationCanceledException)
         {
-            return (null, new Error(code, $"no response within {ConnectTimeout.TotalSeconds} s"));
+            return (null, new Error(ErrorCode.Local_TimedOut, $"no response within {ConnectTimeout.TotalSeconds} s"));
         }
     }
 }

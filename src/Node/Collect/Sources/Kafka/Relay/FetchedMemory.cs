@@ -8,10 +8,10 @@ internal enum Admission
 {
     Granted,
 
-    /// <summary>The batch fits once librdkafka's queue has been read.</summary>
+    /// <summary>The batch fits once the batches that were fetched before it have been read.</summary>
     Later,
 
-    /// <summary>The batch does not fit, even with an empty queue.</summary>
+    /// <summary>The batch does not fit, even without other batches.</summary>
     TooLarge,
 }
 
@@ -19,13 +19,11 @@ internal enum Admission
 /// Thread-safe.</summary>
 /// <remarks>librdkafka does not say when it frees a response. But it sends a broker's next fetch only after it has
 /// parsed the last response, and while its queue is short. The response is gone once those messages are read.</remarks>
-internal sealed class FetchedMemory(HeapRoom room, TimeProvider time)
+/// <param name="shared">The memory of all consumers. It is also their lock.</param>
+internal sealed class FetchedMemory(KeptMemory shared, TimeProvider time)
 {
     /// <summary>librdkafka fetches only while its queue has fewer messages.</summary>
     public const int QueuedMessagesMax = 20_000;
-
-    /// <summary>Enough for the largest batch of a producer with default settings: 1 MB in 10,000 messages.</summary>
-    private const int GuaranteedBytes = 8 * 1024 * 1024;
 
     /// <summary>Enough for a fetch response of 4 MiB with compressed log lines.</summary>
     private const int ShareBytesMax = 128 * 1024 * 1024;
@@ -34,68 +32,78 @@ internal sealed class FetchedMemory(HeapRoom room, TimeProvider time)
     /// or revoked.</summary>
     private static readonly TimeSpan ParsedAfter = TimeSpan.FromSeconds(10);
 
-    private readonly Lock _gate = new();
-    private readonly KeptMemory _kept = new(room, GuaranteedBytes);
     private readonly List<QueuedResponse> _responses = [];
 
     /// <summary>Responses wait above this size, and are cut at twice this size. That leaves half of the room to other
     /// components, unless a single batch needs it.</summary>
-    private readonly long _shareBytes = Math.Min(room.BytesMax / 4, ShareBytesMax);
+    private readonly long _shareBytes = Math.Min(shared.Room.BytesMax / 4, ShareBytesMax);
 
     private TaskCompletionSource? _freed;
     private bool _hasPostponed;
+    private long _bytes;
     private long _messagesRead;
     private long _untrimmedBytes;
 
-    public HeapRoom Room => room;
+    public HeapRoom Room => shared.Room;
 
-    /// <summary>Whether further responses should wait.</summary>
+    /// <summary>Whether further responses wait until this consumer has read its queue.</summary>
     public bool IsFull
     {
         get
         {
-            lock (_gate) return _kept.Bytes >= _shareBytes || (_hasPostponed && _kept.Bytes > 0);
+            lock (shared) return _bytes >= _shareBytes || (_hasPostponed && _bytes > 0);
         }
     }
 
-    /// <summary>Waits while <see cref="IsFull"/> is true, but no longer than the timeout.</summary>
+    /// <summary>Waits while <see cref="IsFull"/> is true, or after a batch was postponed, but no longer than the
+    /// timeout. Other consumers give no signal when they free memory.</summary>
     public async ValueTask WaitAsync(TimeSpan timeout, CancellationToken cancel)
     {
         Task freed;
-        lock (_gate)
+        lock (shared)
         {
-            if (!IsFull) return;
+            if (!IsFull && !_hasPostponed) return;
             _freed ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             freed = _freed.Task;
         }
 
         await freed.WaitAsync(timeout, time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (shared) _hasPostponed = false;
     }
 
     /// <summary>Raises the reservation of one batch. Nothing changes unless that is granted.</summary>
     /// <param name="reserved">What the batch has already.</param>
     public Admission Reserve(long reserved, long wanted)
     {
-        lock (_gate)
+        lock (shared)
         {
-            if (wanted > Math.Max(room.BytesMax - GetOthersBytes(), GuaranteedBytes)) return Admission.TooLarge;
-            var isOverShare = reserved == 0 && _kept.Bytes >= 2 * _shareBytes;
-            if (!isOverShare && _kept.TryResize(_kept.Bytes - reserved + wanted)) return Admission.Granted;
-            _hasPostponed = true;
-            return Admission.Later;
+            if (wanted > shared.BytesMax) return Admission.TooLarge;
+            var isOverShare = reserved == 0 && _bytes >= 2 * _shareBytes;
+            if (isOverShare || !shared.TryResize(shared.Bytes + wanted - reserved))
+            {
+                _hasPostponed = true;
+                return Admission.Later;
+            }
+
+            _bytes += wanted - reserved;
+            return Admission.Granted;
         }
     }
 
-    /// <summary>Frees a reservation whose data librdkafka does not get.</summary>
+    /// <summary>Frees a reservation whose data librdkafka does not have.</summary>
     public void Free(long bytes)
     {
-        lock (_gate) _kept.Resize(_kept.Bytes - bytes);
+        lock (shared)
+        {
+            shared.Resize(shared.Bytes - bytes);
+            _bytes -= bytes;
+        }
     }
 
-    /// <summary>Returns the memory limit with which a batch of this size would be granted.</summary>
-    public long GetMemoryLimitFor(long bytes)
+    /// <summary>Returns the most that one batch can get, and the memory limit for a batch of the given size.</summary>
+    public (long BytesMax, long MemoryLimit) DescribeLimit(long bytes)
     {
-        lock (_gate) return HeapRoom.GetMemoryLimitFor(GetOthersBytes() + bytes);
+        lock (shared) return (shared.BytesMax, HeapRoom.GetMemoryLimitFor(shared.OtherBytes + bytes));
     }
 
     /// <summary>Takes over the reservations of a response that is passed to librdkafka.</summary>
@@ -103,13 +111,13 @@ internal sealed class FetchedMemory(HeapRoom room, TimeProvider time)
     public void Enqueue(object connection, long bytes)
     {
         if (bytes == 0) return;
-        lock (_gate) _responses.Add(new QueuedResponse(connection, bytes, time.GetTimestamp()));
+        lock (shared) _responses.Add(new QueuedResponse(connection, bytes, time.GetTimestamp()));
     }
 
     /// <summary>Notes that librdkafka has sent a new fetch request.</summary>
     public void NoteFetch(object connection)
     {
-        lock (_gate)
+        lock (shared)
         {
             foreach (var response in _responses)
                 if (response.Connection == connection) MarkParsed(response);
@@ -123,7 +131,7 @@ internal sealed class FetchedMemory(HeapRoom room, TimeProvider time)
     /// <param name="isQueueEmpty">Whether a poll has just returned nothing.</param>
     public void Release(bool isQueueEmpty)
     {
-        lock (_gate)
+        lock (shared)
         {
             for (var i = _responses.Count - 1; i >= 0; i--)
             {
@@ -143,7 +151,7 @@ internal sealed class FetchedMemory(HeapRoom room, TimeProvider time)
                 _untrimmedBytes = 0;
             }
 
-            if (_freed is null || IsFull) return;
+            if (_freed is null || IsFull || _hasPostponed) return;
             _freed.SetResult();
             _freed = null;
         }
@@ -152,14 +160,12 @@ internal sealed class FetchedMemory(HeapRoom room, TimeProvider time)
     /// <summary>Frees everything, after the consumer and its connections have ended.</summary>
     public void Clear()
     {
-        lock (_gate)
+        lock (shared)
         {
             _responses.Clear();
-            _kept.Resize(0);
+            Free(_bytes);
         }
     }
-
-    private long GetOthersBytes() => room.KeptBytes - _kept.Bytes;
 
     private void MarkParsed(QueuedResponse response) =>
         response.ReadAt ??= Volatile.Read(ref _messagesRead) + QueuedMessagesMax;

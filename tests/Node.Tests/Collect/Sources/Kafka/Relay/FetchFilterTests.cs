@@ -13,8 +13,8 @@ public sealed class FetchFilterTests
     private static readonly byte[] Small = Batch(0, 10, 2000);
     private static readonly byte[] Huge = Batch(10, 90, 20 * Mebibyte);
 
-    /// <summary>Has 16 MiB.</summary>
-    private readonly HeapRoom _room = new(32 * Mebibyte);
+    /// <summary>Has a room of 16 MiB.</summary>
+    private readonly SourceMemory _node = new(32 * Mebibyte);
 
     public static TheoryData<int> Versions => [.. Enumerable.Range(0, 18)];
 
@@ -111,21 +111,21 @@ public sealed class FetchFilterTests
             }
             catch (InvalidDataException)
             {
-                Assert.Equal(0, _room.KeptBytes);
+                Assert.Equal(0, _node.Room.KeptBytes);
             }
         });
     }
 
     private (byte[] Copy, FetchFilter Filter) Filter(int version, byte[] response)
     {
-        var memory = new FetchedMemory(_room, new ManualTime());
+        var memory = new FetchedMemory(_node.Fetched, new ManualTime());
         using var source = new MemoryStream(response);
         using var frame = new FrameCopy(source, response.Length, version >= FetchFilter.FlexibleVersion, default);
         var filter = new FetchFilter(frame, version, memory);
         try
         {
             filter.CopyAsync().AsTask().GetAwaiter().GetResult(); // a stream in memory never waits
-            Assert.Equal(filter.ReservedBytes, _room.KeptBytes);
+            Assert.Equal(filter.ReservedBytes, _node.Room.KeptBytes);
         }
         finally
         {

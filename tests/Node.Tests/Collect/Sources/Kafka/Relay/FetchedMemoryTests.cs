@@ -8,14 +8,36 @@ public sealed class FetchedMemoryTests
 {
     private const int Mebibyte = 1024 * 1024;
 
-    /// <summary>Has 55 MiB, as with a memory limit of 128 MiB.</summary>
-    private readonly HeapRoom _room = new(84 * Mebibyte);
+    /// <summary>Has a room of 55 MiB, as with a memory limit of 128 MiB.</summary>
+    private readonly SourceMemory _node = new(84 * Mebibyte);
 
+    private readonly HeapRoom _room;
     private readonly ManualTime _time = new();
     private readonly object _broker = new();
     private readonly FetchedMemory _memory;
 
-    public FetchedMemoryTests() => _memory = new FetchedMemory(_room, _time);
+    public FetchedMemoryTests()
+    {
+        _room = _node.Room;
+        _memory = new FetchedMemory(_node.Fetched, _time);
+    }
+
+    [Fact]
+    public async Task The_batches_of_another_consumer_only_postpone_a_batch_and_its_next_fetch()
+    {
+        var other = new FetchedMemory(_node.Fetched, _time);
+        Assert.Equal(Admission.Granted, other.Reserve(0, 44 * Mebibyte));
+
+        Assert.Equal(Admission.Later, _memory.Reserve(0, 44 * Mebibyte));
+        var waiting = _memory.WaitAsync(TimeSpan.FromSeconds(1), default).AsTask();
+        other.Clear();
+        _memory.Release(isQueueEmpty: true);
+        Assert.False(waiting.IsCompleted);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await waiting.WaitAsync(Signals.Patience);
+
+        Assert.Equal(Admission.Granted, _memory.Reserve(0, 44 * Mebibyte));
+    }
 
     [Fact]
     public void A_response_is_freed_after_the_next_fetch_once_the_queue_has_been_read()
@@ -62,7 +84,7 @@ public sealed class FetchedMemoryTests
         _room.Keep(_room.BytesMax);
 
         Assert.Equal(Admission.TooLarge, _memory.Reserve(0, 50 * Mebibyte));
-        Assert.Equal(256 * Mebibyte, _memory.GetMemoryLimitFor(50 * Mebibyte));
+        Assert.Equal((8L * Mebibyte, 256L * Mebibyte), _memory.DescribeLimit(50 * Mebibyte));
         Assert.Equal(Admission.Granted, _memory.Reserve(0, 7 * Mebibyte));
         Assert.Equal(Admission.Later, _memory.Reserve(0, 7 * Mebibyte));
     }
@@ -75,9 +97,10 @@ public sealed class FetchedMemoryTests
         Assert.Equal(Admission.Later, _memory.Reserve(0, 52 * Mebibyte));
 
         var brief = _memory.WaitAsync(TimeSpan.FromSeconds(1), default).AsTask();
-        var patient = _memory.WaitAsync(TimeSpan.FromHours(1), default).AsTask();
         _time.Advance(TimeSpan.FromSeconds(1));
         await brief.WaitAsync(Signals.Patience);
+        Assert.Equal(Admission.Later, _memory.Reserve(0, 52 * Mebibyte));
+        var patient = _memory.WaitAsync(TimeSpan.FromHours(1), default).AsTask();
         Assert.False(patient.IsCompleted);
         _memory.NoteFetch(_broker);
         _memory.Release(isQueueEmpty: true);
