@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Weir.Routing.Expressions.Patterns;
 
 /// <summary>Speeds up the search for a pattern without a literal prefix, such as <c>(?i)password|token</c>, by skipping
@@ -29,7 +31,19 @@ internal sealed class StartFilter
     {
         if (_positions == 0) return 0;
         var (excluded, last, failed) = (_excluded, 1u << (_positions - 1), uint.MaxValue);
-        for (var at = 0; at < text.Length; at++)
+        var at = 0;
+        // Take four ASCII characters at a time until one of them ends a candidate. A character's result stays in the
+        // bits above the last position, where nothing is excluded.
+        for (; BinaryPrimitives.TryReadUInt32LittleEndian(text[at..], out var four); at += 4)
+        {
+            if ((four & 0x80808080) != 0) break;
+            var next = failed << 4 | excluded[four & 0x7F] << 3 | excluded[four >> 8 & 0x7F] << 2
+                | excluded[four >> 16 & 0x7F] << 1 | excluded[four >> 24];
+            if ((~next & last * 0b1111) != 0) break;
+            failed = next;
+        }
+
+        for (; at < text.Length; at++)
         {
             int lead = text[at];
             if ((uint)lead >= (uint)excluded.Length || ((failed = failed << 1 | excluded[lead]) & last) == 0)
