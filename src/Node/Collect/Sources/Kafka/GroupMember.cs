@@ -237,24 +237,23 @@ internal sealed class GroupMember : IDisposable
         var isDamage = error.Code
             is ErrorCode.Local_BadMsg or ErrorCode.Local_BadCompression or ErrorCode.Local_NotImplemented;
         if (error.Code is ErrorCode.UnknownTopicOrPart or ErrorCode.Local_UnknownTopic) _topics.Doubt();
-        else if (error.Code == FetchFilter.Refusal) Refuse(place);
+        else if (_relay.Refused.Take(error.Code) is { } batch) Refuse(batch, place);
         else if (isDamage && !place.Offset.IsSpecial && _partitions.Open(place.Topic, place.Partition) is { } reader)
             _consumer.Seek(reader.PassDamage(place.Offset, error.Reason));
         else _health.Fail(error, place.Topic);
     }
 
     /// <summary>Pauses a partition whose next batch does not fit into the memory.</summary>
-    private void Refuse(ConsumeResult<byte[], byte[]> place)
+    private void Refuse(RefusedBatch batch, ConsumeResult<byte[], byte[]> place)
     {
-        var batch = _relay.FindRefused(place.Partition, place.Offset);
         var reader = _partitions.Open(place.Topic, place.Partition);
-        if (batch is null || reader is null) return;
+        if (reader is null) return;
         var (room, memoryLimit) = _memory.DescribeLimit(batch.Bytes);
         var fault = KafkaFaults.BatchTooLarge.Create(reader.Partition.ToString())
             .With("offset", place.Offset.Value).With("size", batch.Bytes)
             .With("room", room).With("memory", memoryLimit)
             .With("broker", _context.Options().Brokers[0]).With("group", _context.Options().Group)
-            .With("topic", place.Topic).With("partition", batch.Partition).With("next", batch.NextOffset);
+            .With("topic", place.Topic).With("partition", place.Partition.Value).With("next", batch.NextOffset);
         _health.Count(("too_large", fault));
         reader.Pause(_consumer, fault);
     }

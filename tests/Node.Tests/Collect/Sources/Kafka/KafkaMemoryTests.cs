@@ -47,6 +47,19 @@ public sealed class KafkaMemoryTests : KafkaTrial
     }
 
     [Fact]
+    public async Task Each_topic_s_remedy_has_the_end_of_its_own_batch()
+    {
+        Kafka.CreateTopic("other");
+        ProduceLarge(CompressionType.Zstd, mebibytes: 12);
+        ProduceLarge(CompressionType.Zstd, mebibytes: 20, new TopicPartition("other", 0));
+
+        await LoadAsync("topics = [\"logs\", \"other\"]");
+
+        await Graph.UntilAsync("two refusals", () => Faults.Count == 2);
+        Assert.Equal(["logs 12", "other 20"], Faults.Select(fault => $"{fault["topic"]} {fault["next"]}").Order());
+    }
+
+    [Fact]
     public async Task A_refused_batch_is_read_whole_when_memory_has_become_free()
     {
         Room.Keep(10 * Mebibyte);

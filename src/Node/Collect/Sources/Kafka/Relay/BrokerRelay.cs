@@ -33,7 +33,7 @@ internal sealed class BrokerRelay(TlsOptions? tls, FetchedMemory memory, TimeSpa
     /// <summary>The last failure of each broker, until it is taken.</summary>
     private readonly ConcurrentDictionary<string, Error> _failures = new();
 
-    private volatile RefusedBatch? _refused;
+    public RefusedBatches Refused { get; } = new();
 
     /// <summary>Replaces a new socket of librdkafka with one that leads to the broker through this relay.</summary>
     /// <param name="broker">The broker as <c>host:port</c>.</param>
@@ -54,14 +54,6 @@ internal sealed class BrokerRelay(TlsOptions? tls, FetchedMemory memory, TimeSpa
         if (_failures.IsEmpty) return;
         foreach (var broker in _failures.Keys)
             if (_failures.TryRemove(broker, out var failure)) report(failure);
-    }
-
-    /// <summary>Returns the batch for which librdkafka has reported <see cref="FetchFilter.Refusal"/>.</summary>
-    /// <returns>Null if another batch was refused since. librdkafka soon fetches this one again.</returns>
-    public RefusedBatch? FindRefused(int partition, long offset)
-    {
-        var refused = _refused;
-        return refused?.Partition == partition && offset < refused.NextOffset ? refused : null;
     }
 
     /// <remarks>The consumer must be disposed first.</remarks>
@@ -92,8 +84,7 @@ internal sealed class BrokerRelay(TlsOptions? tls, FetchedMemory memory, TimeSpa
         {
             await using (remote)
             {
-                var connection = new RelayedConnection(library, remote, memory, waitMax, batch => _refused = batch);
-                await connection.RunAsync(_stop.Token);
+                await new RelayedConnection(library, remote, memory, waitMax, Refused).RunAsync(_stop.Token);
             }
         }
         catch (Exception failed) when (failed is InvalidDataException or OutOfMemoryException)

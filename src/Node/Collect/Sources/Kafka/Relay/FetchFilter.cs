@@ -1,22 +1,13 @@
 using System.Buffers.Binary;
-using Confluent.Kafka;
 using Weir.Routing.Foundation.Memory;
 
 namespace Weir.Node.Collect.Sources.Kafka.Relay;
 
-/// <summary>A producer's batch that does not fit into the memory.</summary>
-/// <param name="NextOffset">The offset after its last message.</param>
-/// <param name="Bytes">The memory that it needs.</param>
-internal sealed record RefusedBatch(int Partition, long NextOffset, long Bytes);
-
 /// <summary>Copies one fetch response, and ends each partition's data before the first batch that does not fit into
 /// the memory. librdkafka then fetches that batch again, as it does when a broker ends the data there.</summary>
 /// <seealso href="https://kafka.apache.org/protocol#The_Messages_Fetch"/>
-internal sealed class FetchFilter(FrameCopy frame, int version, FetchedMemory memory)
+internal sealed class FetchFilter(FrameCopy frame, int version, FetchedMemory memory, RefusedBatches refused)
 {
-    /// <summary>The error of a partition whose next batch is refused. Brokers send it only to producers.</summary>
-    public const ErrorCode Refusal = ErrorCode.RecordListTooLarge;
-
     /// <summary>The first version with varint lengths and tagged fields.</summary>
     public const int FlexibleVersion = 12;
 
@@ -29,9 +20,6 @@ internal sealed class FetchFilter(FrameCopy frame, int version, FetchedMemory me
     /// <summary>The memory that is reserved for the copied batches. The caller must free it, even after an
     /// exception.</summary>
     public long ReservedBytes { get; private set; }
-
-    /// <summary>The last batch that was refused, if any.</summary>
-    public RefusedBatch? Refused { get; private set; }
 
     /// <exception cref="InvalidDataException">The response is malformed.</exception>
     public async ValueTask CopyAsync()
@@ -125,10 +113,7 @@ internal sealed class FetchFilter(FrameCopy frame, int version, FetchedMemory me
 
     private void Refuse(int partitionStart, int batchStart, long bytes)
     {
-        var partition = frame.GetFrom(partitionStart).Span;
-        BinaryPrimitives.WriteInt16BigEndian(partition[sizeof(int)..], (short)Refusal);
-        Refused = new RefusedBatch(
-            BinaryPrimitives.ReadInt32BigEndian(partition), RecordBatch.GetNextOffset(frame.GetFrom(batchStart).Span),
-            bytes);
+        var errorCode = refused.Add(new RefusedBatch(RecordBatch.GetNextOffset(frame.GetFrom(batchStart).Span), bytes));
+        BinaryPrimitives.WriteInt16BigEndian(frame.GetFrom(partitionStart + sizeof(int)).Span, errorCode);
     }
 }

@@ -6,9 +6,8 @@ namespace Weir.Node.Collect.Sources.Kafka.Relay;
 /// <summary>Passes requests from librdkafka to one broker, and responses back. Only fetch responses can
 /// change.</summary>
 /// <param name="waitMax">The longest that a fetch response waits for memory. Other responses wait behind it.</param>
-/// <param name="refuse">Called before the response with the refusal is passed on.</param>
 internal sealed class RelayedConnection(
-    Stream library, Stream broker, FetchedMemory memory, TimeSpan waitMax, Action<RefusedBatch> refuse)
+    Stream library, Stream broker, FetchedMemory memory, TimeSpan waitMax, RefusedBatches refused)
 {
     private const short FetchKey = 1;
 
@@ -72,7 +71,7 @@ internal sealed class RelayedConnection(
     private async ValueTask FilterAsync(FrameCopy frame, int version, CancellationToken cancel)
     {
         await memory.WaitAsync(waitMax, cancel);
-        var filter = new FetchFilter(frame, version, memory);
+        var filter = new FetchFilter(frame, version, memory, refused);
         try
         {
             await filter.CopyAsync();
@@ -81,8 +80,6 @@ internal sealed class RelayedConnection(
         {
             memory.Enqueue(this, filter.ReservedBytes); // without a further fetch, it expires
         }
-
-        if (filter.Refused is { } refused) refuse(refused);
     }
 
     /// <summary>Reads the size of the next frame, and as much of a header as the frame has. The SASL frames of brokers

@@ -1,3 +1,4 @@
+using Confluent.Kafka;
 using Weir.Node.Collect.Sources.Kafka.Relay;
 using Weir.Routing.Foundation.Memory;
 using Weir.Support;
@@ -8,13 +9,15 @@ namespace Weir.Node.Tests.Collect.Sources.Kafka.Relay;
 public sealed class FetchFilterTests
 {
     private const int Mebibyte = 1024 * 1024;
-    private const short Refusal = (short)FetchFilter.Refusal;
+    private const short Refusal = 20_000; // the code of the first refused batch
 
     private static readonly byte[] Small = Batch(0, 10, 2000);
     private static readonly byte[] Huge = Batch(10, 90, 20 * Mebibyte);
 
     /// <summary>Has a room of 16 MiB.</summary>
     private readonly SourceMemory _node = new(32 * Mebibyte);
+
+    private readonly RefusedBatches _refused = new();
 
     public static TheoryData<int> Versions => [.. Enumerable.Range(0, 18)];
 
@@ -27,7 +30,7 @@ public sealed class FetchFilterTests
         var (copy, filter) = Filter(version, response);
 
         Assert.Equal(response, copy);
-        Assert.Null(filter.Refused);
+        Assert.Null(TakeRefused());
         var parsed = 3000 + 10 * MemoryCosts.FetchedMessage;
         Assert.Equal(2 * (2 * Small.Length + parsed) + 2 * (40 + 5), filter.ReservedBytes);
     }
@@ -36,20 +39,20 @@ public sealed class FetchFilterTests
     [MemberData(nameof(Versions))]
     public void A_huge_batch_ends_its_partition_and_is_refused_when_it_is_next(int version)
     {
-        var (copy, filter) = Filter(
+        var (copy, _) = Filter(
             version, Response(version, [(0, [.. Small, .. Huge, .. Small]), (0, [.. Huge, .. Small]), (0, Small)]));
 
         Assert.Equal(Response(version, [(0, Small), (Refusal, []), (0, Small)]), copy);
         var bytes = 2 * Huge.Length + 30 * Mebibyte + 90 * MemoryCosts.FetchedMessage;
-        Assert.Equal(new RefusedBatch(1, 100, bytes), filter.Refused);
+        Assert.Equal(new RefusedBatch(100, bytes), TakeRefused());
     }
 
     [Fact]
     public void Tiny_messages_count()
     {
-        var (_, filter) = Filter(16, Response(16, [(0, Batch(0, 100_000, 700_000, isCompressed: false))]));
+        Filter(16, Response(16, [(0, Batch(0, 100_000, 700_000, isCompressed: false))]));
 
-        Assert.Equal(100_000, filter.Refused?.NextOffset);
+        Assert.Equal(100_000, TakeRefused()?.NextOffset);
     }
 
     [Fact]
@@ -57,10 +60,10 @@ public sealed class FetchFilterTests
     {
         var response = Response(16, [(0, Batch(7, 1, 20 * Mebibyte, isCompressed: false)), (0, Small)]);
 
-        var (copy, filter) = Filter(16, response);
+        var (copy, _) = Filter(16, response);
 
         Assert.Equal(Response(16, [(Refusal, []), (0, Small)]), copy);
-        Assert.Equal(new RefusedBatch(0, 8, 2 * (61 + 20 * Mebibyte)), filter.Refused);
+        Assert.Equal(new RefusedBatch(8, 2 * (61 + 20 * Mebibyte)), TakeRefused());
     }
 
     [Theory]
@@ -70,10 +73,10 @@ public sealed class FetchFilterTests
     {
         var usual = OldMessage(5, format, 100_000);
 
-        var (copy, filter) = Filter(3, Response(3, [(0, usual), (0, OldMessage(41, format, 20 * Mebibyte))]));
+        var (copy, _) = Filter(3, Response(3, [(0, usual), (0, OldMessage(41, format, 20 * Mebibyte))]));
 
         Assert.Equal(Response(3, [(0, usual), (Refusal, [])]), copy);
-        Assert.Equal(42, filter.Refused?.NextOffset);
+        Assert.Equal(42, TakeRefused()?.NextOffset);
     }
 
     [Fact]
@@ -81,10 +84,10 @@ public sealed class FetchFilterTests
     {
         var large = Batch(0, 1, 7 * Mebibyte);
 
-        var (copy, filter) = Filter(12, Response(12, [(0, [.. large, .. large]), (0, large)], lengthWidth: 3));
+        var (copy, _) = Filter(12, Response(12, [(0, [.. large, .. large]), (0, large)], lengthWidth: 3));
 
         Assert.Equal(Response(12, [(0, large), (0, [])], lengthWidth: 3), copy);
-        Assert.Null(filter.Refused);
+        Assert.Null(TakeRefused());
     }
 
     [Fact]
@@ -116,12 +119,14 @@ public sealed class FetchFilterTests
         });
     }
 
+    private RefusedBatch? TakeRefused() => _refused.Take((ErrorCode)Refusal);
+
     private (byte[] Copy, FetchFilter Filter) Filter(int version, byte[] response)
     {
         var memory = new FetchedMemory(_node.Fetched, new ManualTime());
         using var source = new MemoryStream(response);
         using var frame = new FrameCopy(source, response.Length, version >= FetchFilter.FlexibleVersion, default);
-        var filter = new FetchFilter(frame, version, memory);
+        var filter = new FetchFilter(frame, version, memory, _refused);
         try
         {
             filter.CopyAsync().AsTask().GetAwaiter().GetResult(); // a stream in memory never waits
