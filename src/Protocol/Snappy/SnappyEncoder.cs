@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 
@@ -80,80 +79,57 @@ public sealed unsafe class SnappyEncoder
         }
     }
 
+    // The loop inlines everything that it uses. With a call in it, the compiler keeps the positions on the stack.
     private static byte* CompressBody(byte* input, int length, byte* output, ushort* table, ulong hashed)
     {
         var end = input + length;
+        var limit = input + Math.Max(0, length - TailBytes);
         var literal = input;
-        if (length > TailBytes)
+        while (true)
         {
-            var limit = end - TailBytes;
-            var next = input + 1;
-            while (true)
+            // Search for a match. The step grows the longer none is found.
+            var position = literal + 1;
+            byte* candidate;
+            for (nint stride = StrideMin; ;)
             {
-                var position = FindMatch(input, next, limit, table, hashed, out var candidate);
-                if (position == null) break;
-
-                while (position > literal && candidate > input && position[-1] == candidate[-1])
-                {
-                    position--;
-                    candidate--;
-                }
-
-                output = WriteShortOrLongLiteral(output, literal, position);
-                do
-                {
-                    var matched = MatchLength(position + 4, candidate + 4, end) + 4;
-                    output = WriteCopy(output, (uint)(position - candidate), matched);
-                    position += matched;
-                    literal = position;
-                    if (position >= limit) goto tail;
-                }
-                while (TryMatchHere(input, position, table, hashed, out candidate));
-
-                next = position + 1;
+                if (position >= limit) goto tail;
+                if (TryMatch(input, position, table, hashed, out candidate)) break;
+                position += stride >> StrideShift;
+                if (stride < StrideMax) stride++;
             }
+
+            while (position > literal && candidate > input && position[-1] == candidate[-1])
+            {
+                position--;
+                candidate--;
+            }
+
+            output = WriteInnerLiteral(output, literal, (int)(position - literal));
+            do
+            {
+                var matched = MatchLength(position + 4, candidate + 4, end) + 4;
+                output = WriteCopy(output, (uint)(position - candidate), matched);
+                position += matched;
+                literal = position;
+                if (position >= limit) goto tail;
+                table[Hash(Unsafe.ReadUnaligned<ulong>(position - 1) & hashed)] = (ushort)(position - input - 1);
+            }
+            while (TryMatch(input, position, table, hashed, out candidate));
         }
 
     tail:
-        return literal < end ? WriteLiteral(output, literal, (int)(end - literal)) : output;
+        return literal < end ? WriteLastLiteral(output, literal, (int)(end - literal)) : output;
     }
 
-    /// <summary>Searches for 4 equal bytes at most 64 KiB back. The step grows the longer no match is found.</summary>
+    /// <summary>Adds a position to the hash table, and checks whether its first 4 bytes equal those of the position
+    /// that it replaces, which is at most 64 KiB back.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static byte* FindMatch(
-        byte* input, byte* position, byte* limit, ushort* table, ulong hashed, out byte* candidate)
+    private static bool TryMatch(byte* input, byte* position, ushort* table, ulong hashed, out byte* candidate)
     {
-        var stride = StrideMin;
-        while (position < limit)
-        {
-            var bytes = Unsafe.ReadUnaligned<ulong>(position);
-            ref var slot = ref table[Hash(bytes & hashed)];
-            var offset = (ushort)((uint)(position - input) - slot);
-            slot = (ushort)(position - input);
-            candidate = position - offset;
-            if (Unsafe.ReadUnaligned<uint>(candidate) == (uint)bytes && offset != 0) return position;
-
-            position += stride >> StrideShift;
-            stride = Math.Min(stride + 1, StrideMax);
-        }
-
-        candidate = null;
-        return null;
-    }
-
-    /// <summary>Called after a copy. Adds the previous position to the hash table, and checks whether another match
-    /// starts immediately.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TryMatchHere(
-        byte* input, byte* position, ushort* table, ulong hashed, out byte* candidate)
-    {
-        var bytes = Unsafe.ReadUnaligned<ulong>(position - 1);
-        var here = (uint)(position - input);
-        table[Hash(bytes & hashed)] = (ushort)(here - 1);
-        bytes = Unsafe.ReadUnaligned<ulong>(position);
+        var bytes = Unsafe.ReadUnaligned<ulong>(position);
         ref var slot = ref table[Hash(bytes & hashed)];
-        var offset = (ushort)(here - slot);
-        slot = (ushort)here;
+        var offset = (ushort)((uint)(position - input) - slot);
+        slot = (ushort)(position - input);
         candidate = position - offset;
         return Unsafe.ReadUnaligned<uint>(candidate) == (uint)bytes && offset != 0;
     }
@@ -185,41 +161,41 @@ public sealed unsafe class SnappyEncoder
         return (int)(position - start);
     }
 
+    /// <summary>Writes a literal that a copy follows, in 16-byte moves. They may run past its end, because the source
+    /// has <see cref="TailBytes"/> after it and the output has scratch space.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static byte* WriteShortOrLongLiteral(byte* output, byte* literal, byte* position)
+    private static byte* WriteInnerLiteral(byte* output, byte* literal, int length)
     {
-        var length = (int)(position - literal);
-        if (length > SnappyFormat.ShortLiteralMax) return WriteLiteral(output, literal, length);
         if (length == 0) return output;
-
-        // Copy the literal in 16-byte moves. They may run past its end, because the source has TailBytes after it and
-        // the output has scratch space.
-        *output = (byte)((length - 1) << 2);
-        SnappyFormat.Move(literal, output + 1);
-        for (var moved = SnappyFormat.MoveBytes; moved < length; moved += SnappyFormat.MoveBytes)
-            SnappyFormat.Move(literal + moved, output + 1 + moved);
-        return output + 1 + length;
+        output = WriteLiteralHeader(output, length);
+        SnappyFormat.Move(literal, output);
+        for (nint moved = SnappyFormat.MoveBytes; moved < length; moved += SnappyFormat.MoveBytes)
+            SnappyFormat.Move(literal + moved, output + moved);
+        return output + length;
     }
 
-    private static byte* WriteLiteral(byte* output, byte* literal, int length)
+    private static byte* WriteLastLiteral(byte* output, byte* literal, int length)
+    {
+        output = WriteLiteralHeader(output, length);
+        Buffer.MemoryCopy(literal, output, length, length);
+        return output + length;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static byte* WriteLiteralHeader(byte* output, int length)
     {
         var stated = (uint)length - 1;
         if (length <= SnappyFormat.ShortLiteralMax)
         {
-            *output++ = (byte)(stated << 2);
-        }
-        else
-        {
-            var bytes = (BitOperations.Log2(stated) >> 3) + 1;
-            *output++ = (byte)((SnappyFormat.ShortLiteralMax - 1 + bytes) << 2);
-            Span<byte> field = stackalloc byte[sizeof(uint)];
-            BinaryPrimitives.WriteUInt32LittleEndian(field, stated);
-            field[..bytes].CopyTo(new Span<byte>(output, bytes));
-            output += bytes;
+            *output = (byte)(stated << 2);
+            return output + 1;
         }
 
-        Buffer.MemoryCopy(literal, output, length, length);
-        return output + length;
+        // The length takes 1 to 4 bytes. The literal overwrites the others.
+        var bytes = (BitOperations.Log2(stated) >> 3) + 1;
+        *output = (byte)((SnappyFormat.ShortLiteralMax - 1 + bytes) << 2);
+        Unsafe.WriteUnaligned(output + 1, stated);
+        return output + 1 + bytes;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -239,18 +215,23 @@ public sealed unsafe class SnappyEncoder
             length -= CopyBytesMax - 4;
         }
 
-        if (length > NearLengthMax || offset >= NearOffsetEnd) return WriteCopyFar(output, offset, length);
-
-        output[0] = (byte)(SnappyFormat.CopyNear | ((length - 4) << 2) | (int)((offset >> 8) << 5));
-        output[1] = (byte)offset;
-        return output + 2;
+        // Choose the form without a branch, which the processor could not predict. The mask is -1 if the copy is both
+        // short and near, and otherwise 0. In both forms, the low byte of the offset follows the tag.
+        var nearMask = ((length - NearLengthMax - 1) & ((int)offset - NearOffsetEnd)) >> 31;
+        var nearTag = SnappyFormat.CopyNear | ((length - 4) << 2) | (int)(offset >> 8 << 5);
+        var tag = (nearTag & nearMask) | (GetFarTag(length) & ~nearMask);
+        Unsafe.WriteUnaligned(output, (uint)tag | (offset << 8));
+        return output + 3 + nearMask;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static byte* WriteCopyFar(byte* output, uint offset, int length)
     {
         // One 4-byte store writes the three bytes. The fourth byte is overwritten later, or lies in the scratch space.
-        Unsafe.WriteUnaligned(output, (uint)(SnappyFormat.CopyFar | ((length - 1) << 2)) | (offset << 8));
+        Unsafe.WriteUnaligned(output, (uint)GetFarTag(length) | (offset << 8));
         return output + 3;
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int GetFarTag(int length) => SnappyFormat.CopyFar | ((length - 1) << 2);
 }

@@ -61,6 +61,39 @@ public sealed class SnappyTests
         Assert.Equal(input, Decompress(block));
     }
 
+    [Theory]
+    [InlineData(11, 2046, new byte[] { 1 | (7 << 2) | (7 << 5), 0xfe })]
+    [InlineData(12, 2046, new byte[] { 2 | (11 << 2), 0xfe, 7 })]
+    [InlineData(11, 2048, new byte[] { 2 | (10 << 2), 0, 8 })]
+    public void A_copy_takes_two_bytes_only_if_it_is_short_and_near(int length, int distance, byte[] copy)
+    {
+        // The zeros become copies, after which the search starts again with small steps.
+        var random = Incompressible(100);
+        var input = new byte[distance + length + 40];
+        random.AsSpan(0, 20).CopyTo(input);
+        random.AsSpan(0, length).CopyTo(input.AsSpan(distance));
+        random.AsSpan(60, 40).CopyTo(input.AsSpan(distance + length));
+
+        var block = Compress(input);
+
+        Assert.Equal([.. copy, 39 << 2, .. random[60..]], block[^(copy.Length + 41)..]);
+        Assert.Equal(input, Decompress(block));
+    }
+
+    [Fact]
+    public void A_literal_of_any_length_survives_before_a_copy()
+    {
+        foreach (var length in Enumerable.Range(1, 300).Concat(Enumerable.Range(65_520, 40)))
+        {
+            byte[] input = [.. Incompressible(length), .. new byte[2000]];
+
+            var block = Compress(input);
+
+            Assert.InRange(block.Length, length, length + 200);
+            Assert.Equal(input, Decompress(block));
+        }
+    }
+
     [Fact]
     public void Every_length_of_repeat_at_every_kind_of_distance_survives()
     {
