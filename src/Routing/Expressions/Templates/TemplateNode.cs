@@ -25,9 +25,9 @@ internal abstract record TemplateNode
 
         public override void Write(TemplateRun run)
         {
-            foreach (var item in Items)
+            for (var i = 0; i < Items.Count; i++)
             {
-                item.Write(run);
+                Items[i].Write(run);
                 if (run.Leaving != LoopExit.None) return;
             }
         }
@@ -236,9 +236,9 @@ internal abstract record TemplateExpression
         private object? Decide(TemplateRun run, object? input)
         {
             object? value = null;
-            foreach (var argument in Arguments)
+            for (var i = 0; i < Arguments.Count; i++)
             {
-                value = argument.Evaluate(run, NoInput);
+                value = Arguments[i].Evaluate(run, NoInput);
                 if (TemplateValues.IsTrue(value) == (Function.Name == "or")) return value;
             }
 
@@ -249,6 +249,8 @@ internal abstract record TemplateExpression
 
 /// <summary>The state of one execution of a template: the dot, the variables, the output, and the remaining
 /// budget.</summary>
+/// <remarks>There is one for each line. Most templates use no variable and write one value, so the list and the builder
+/// are created on demand.</remarks>
 internal sealed class TemplateRun(
     object data, TemplateSurroundings surroundings, TemplatePatterns patterns, TemplateZones zones,
     IReadOnlyDictionary<string, TemplateNode> definitions)
@@ -263,8 +265,10 @@ internal sealed class TemplateRun(
     /// together.</summary>
     public const int CharactersMax = 4 * 1024 * 1024;
 
-    private readonly List<(string Name, object? Value)> _variables = [("$", data)];
-    private readonly StringBuilder _written = new();
+    private readonly object _data = data;
+    private List<(string Name, object? Value)>? _variables;
+    private string _firstWritten = "";
+    private StringBuilder? _written;
     private int _steps;
     private int _invocations;
     private long _characters;
@@ -279,14 +283,17 @@ internal sealed class TemplateRun(
 
     public TemplateZones Zones => zones;
 
-    public int VariableCount => _variables.Count;
+    public int VariableCount => _variables?.Count ?? 1;
 
-    public string Written => _written.ToString();
+    public string Written => _written?.ToString() ?? _firstWritten;
+
+    private List<(string Name, object? Value)> Variables => _variables ??= [("$", _data)];
 
     public void Write(string text)
     {
         SpendCharacters(text.Length);
-        _written.Append(text);
+        if (_firstWritten.Length == 0) _firstWritten = text;
+        else (_written ??= new StringBuilder(_firstWritten)).Append(text);
     }
 
     /// <exception cref="TemplateException">The execution has exceeded <see cref="StepsMax"/>.</exception>
@@ -323,18 +330,18 @@ internal sealed class TemplateRun(
         Forget(mark);
     }
 
-    public void Declare(string name, object? value) => _variables.Add((name, value));
+    public void Declare(string name, object? value) => Variables.Add((name, value));
 
-    public void Assign(string name, object? value) => _variables[IndexOf(name)] = (name, value);
+    public void Assign(string name, object? value) => Variables[IndexOf(name)] = (name, value);
 
-    public object? Value(string name) => _variables[IndexOf(name)].Value;
+    public object? Value(string name) => Variables[IndexOf(name)].Value;
 
-    public void Forget(int mark) => _variables.RemoveRange(mark, _variables.Count - mark);
+    public void Forget(int mark) => _variables?.RemoveRange(mark, _variables.Count - mark);
 
     private int IndexOf(string name)
     {
-        for (var i = _variables.Count - 1; i >= 0; i--)
-            if (_variables[i].Name == name) return i;
+        for (var i = Variables.Count - 1; i >= 0; i--)
+            if (Variables[i].Name == name) return i;
         throw new TemplateException($"undefined variable \"{name}\"");
     }
 }

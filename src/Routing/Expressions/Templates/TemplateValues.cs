@@ -61,8 +61,9 @@ internal static class TemplateValues
         // As in Go, reading a field of a missing value gives a missing value. Only a field of an explicit null is an
         // error.
         value ??= fields.Count > 0 ? Nothing : null;
-        foreach (var name in fields)
+        for (var i = 0; i < fields.Count; i++)
         {
+            var name = fields[i];
             if (ReferenceEquals(value, Nothing)) return null;
             value = value switch
             {
@@ -108,6 +109,7 @@ internal static class TemplateValues
     /// <exception cref="TemplateException">The value is too long, or nested too deeply.</exception>
     public static string Print(object? value)
     {
+        if (value is not (List<object?> or SortedDictionary<string, object?>)) return PrintOne(value);
         var text = new StringBuilder();
         Print(value, text, 0);
         return text.ToString();

@@ -24,6 +24,8 @@ public sealed class GoTemplateTests
     [InlineData("{{ html .nope }}", "&lt;no value&gt;")]
     [InlineData("{{ .nope }}|{{ .nil }}", "<no value>|<no value>")]
     [InlineData("{{ .é }}", "ü")]
+    [InlineData("{{ .empty }}{{ .level }}{{ .empty }}{{ .n }}", "ERROR3")]
+    [InlineData("{{ if .t }}{{ $a := 1 }}{{ $a }}{{ end }}{{ $.level }}", "1ERROR")]
     [InlineData("{{ \"}}\" }}", "}}")]
     [InlineData("{{ .f }} {{ .big }} {{ .t }} {{ .n }}", "1.5 1.234567e+06 true 3")]
     [InlineData("{{ .list }}", "[a b c]")]
@@ -331,6 +333,21 @@ public sealed class GoTemplateTests
         if (!TryExecute(template, out _, out var error)) Assert.StartsWith("template: ", error,
             StringComparison.Ordinal);
     });
+
+    [Fact]
+    public void A_template_with_one_call_allocates_little()
+    {
+        Assert.True(GoTemplate.TryCompile("{{ ToLower .level }}", out var template, out _));
+        var data = new Data();
+        var surroundings = Surroundings.At();
+        var target = new ArrayBufferWriter<byte>();
+        Assert.True(template.TryExecute(data, surroundings, target, out _));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        template.TryExecute(data, surroundings, target, out _);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 256);
+    }
 
     private static bool TryExecute(GoTemplate template, out string written, out string error)
     {
