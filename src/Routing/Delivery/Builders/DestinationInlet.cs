@@ -276,23 +276,14 @@ internal sealed class DestinationInlet(Destination destination) : ILogsInlet
         var parts = new BatchParts(batch, _targetOf, targets.Length);
         batch.Checkpoint?.ReserveNotes(targets.Length);
         LogBatch? unsent = null;
-        var copied = 0;
         try
         {
-            while (copied < targets.Length)
-            {
-                unsent = parts.Copy(copied++);
-                // Release the batch first, so that it does not delay the commit of the last part.
-                if (copied == targets.Length) batch.Dispose();
-                await PostAsync(unsent, targets[copied - 1], cancel);
-                unsent = null;
-            }
+            while (parts.TryTake(out var target, out unsent)) await PostAsync(unsent, targets[target], cancel);
         }
         finally
         {
             if (unsent is not null) FanOut.Abandon(unsent);
-            while (copied < targets.Length) FanOut.Abandon(parts.Copy(copied++));
-            batch.Dispose();
+            while (parts.TryTake(out _, out unsent)) FanOut.Abandon(unsent);
         }
     }
 
