@@ -34,17 +34,25 @@ internal sealed class BatchParts
     /// <returns>False if all parts have been taken.</returns>
     public bool TryTake(out int target, [NotNullWhen(true)] out LogBatch? part)
     {
-        target = _taken < _largest ? _taken : _taken + 1;
+        target = 0;
         part = null;
         if (_taken == _parts.Length) return false;
-        var isLast = target == _parts.Length;
-        if (isLast) target = _largest;
-        part = isLast ? TakeLast() : Copy(target);
+        if (_taken == _parts.Length - 1)
+        {
+            target = _largest;
+            part = TakeLargest();
+        }
+        else
+        {
+            target = _taken < _largest ? _taken : _taken + 1; // skips the largest
+            part = Copy(target);
+        }
+
         _taken++;
         return true;
     }
 
-    private LogBatch TakeLast()
+    private LogBatch TakeLargest()
     {
         var (first, count, bytes) = _parts[_largest];
         if (bytes < _batch.BytesUsed / 2)
