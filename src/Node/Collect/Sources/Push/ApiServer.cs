@@ -78,7 +78,7 @@ internal sealed class ApiServer : IAsyncDisposable
     /// server. A short wait is enough, because senders retry requests that got no response.</summary>
     private static readonly TimeSpan StopTimeoutMax = TimeSpan.FromSeconds(5);
 
-    private readonly WebApplication _application;
+    private readonly IHost _host;
     private readonly TimeSpan _stopTimeout;
     private readonly TimeProvider _time;
 
@@ -88,10 +88,10 @@ internal sealed class ApiServer : IAsyncDisposable
         _stopTimeout = settings.StopTimeout < StopTimeoutMax ? settings.StopTimeout : StopTimeoutMax;
         _time = settings.Time;
         var tls = settings.Tls is null ? null : AdminTls.Load(settings.Tls, settings.Log);
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        _host = KestrelHost.Create(Listen, AddServices, Serve);
+
+        void Listen(KestrelServerOptions kestrel)
         {
-            kestrel.AddServerHeader = false;
             // PriorKnowledge makes an HTTP/2 connection without TLS look like a TLS connection to Kestrel, but its
             // requests still have the scheme http.
             kestrel.AllowAlternateSchemes = true;
@@ -111,32 +111,43 @@ internal sealed class ApiServer : IAsyncDisposable
                 else if (settings.Protocols == HttpProtocols.Http1AndHttp2)
                     listen.Use(next => connection => PriorKnowledge.ServeAsync(connection, next, settings.IdleTimeout));
             });
-        });
-        builder.WebHost.UseKestrelHttpsConfiguration();
-        builder.Services.AddRoutingCore();
-        if (settings.Socket is { } socket) LeasedTransport.AddTo(builder.Services, socket);
-        ReceiveBuffers.AddTo(builder.Services);
-        _application = builder.Build();
-        if (settings.Progress is { } progress)
-            _application.Use(next => context => SenderObserver.ServeAsync(context, next, progress));
-        map(_application);
-        var prefix = settings.PathPrefix.Split(['/', '?'], StringSplitOptions.RemoveEmptyEntries)
-            .Select(name => RoutePatternFactory.Segment(RoutePatternFactory.LiteralPart(name))).ToList();
-        // Serve the routes under the prefix too, with lower precedence. With the prefix /loki, the prefixed
-        // /api/v1/push collides with the regular /loki/api/v1/push.
-        if (prefix.Count > 0) map(_application.MapGroup(RoutePatternFactory.Pattern(prefix)).WithOrder(1));
+        }
+
+        void AddServices(IServiceCollection services)
+        {
+            if (settings.Socket is { } socket) LeasedTransport.AddTo(services, socket);
+            ReceiveBuffers.AddTo(services);
+        }
+
+        void Serve(IApplicationBuilder application)
+        {
+            application.UseRouting();
+            if (settings.Progress is { } progress)
+                application.Use(next => context => SenderObserver.ServeAsync(context, next, progress));
+            application.UseEndpoints(routes => MapRoutes(routes, map, settings.PathPrefix));
+        }
     }
 
     /// <summary>The listen address, including the port that the system chose for port 0.</summary>
-    public Uri Address => new(_application.Urls.First());
+    public Uri Address => new(_host.GetUrls().First());
 
     /// <exception cref="IOException">The address is in use, or does not belong to this host.</exception>
-    public Task StartAsync(CancellationToken cancel) => _application.StartAsync(cancel);
+    public Task StartAsync(CancellationToken cancel) => _host.StartAsync(cancel);
 
     public async ValueTask DisposeAsync()
     {
         using var deadline = new CancellationTokenSource(_stopTimeout, _time);
-        await _application.StopAsync(deadline.Token);
-        await _application.DisposeAsync();
+        await _host.StopAsync(deadline.Token);
+        _host.Dispose();
+    }
+
+    private static void MapRoutes(IEndpointRouteBuilder routes, Action<IEndpointRouteBuilder> map, string pathPrefix)
+    {
+        map(routes);
+        var prefix = pathPrefix.Split(['/', '?'], StringSplitOptions.RemoveEmptyEntries)
+            .Select(name => RoutePatternFactory.Segment(RoutePatternFactory.LiteralPart(name))).ToList();
+        // Serve the routes under the prefix too, with lower precedence. With the prefix /loki, the prefixed
+        // /api/v1/push collides with the regular /loki/api/v1/push.
+        if (prefix.Count > 0) map(routes.MapGroup(RoutePatternFactory.Pattern(prefix)).WithOrder(1));
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Grpc.AspNetCore.Server.Model;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Node.Fleet.Cluster.Hosts;
 using Weir.Node.OperatingSystem.Http.Server;
@@ -27,7 +28,7 @@ internal sealed class WriterServer : IAsyncDisposable
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan PongWithin = TimeSpan.FromSeconds(10);
 
-    private readonly WebApplication _application;
+    private readonly IHost _host;
     private readonly IPEndPoint _address;
 
     /// <param name="operators">The API routes that are served to operator and reader tokens.</param>
@@ -37,34 +38,45 @@ internal sealed class WriterServer : IAsyncDisposable
         RevisionService revisions)
     {
         _address = address;
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, keys));
-        builder.WebHost.UseKestrelHttpsConfiguration();
-        // Connection processing never blocks, so run it inline: each thread switch would wake a thread.
-        builder.WebHost.UseSockets(sockets => sockets.UnsafePreferInlineScheduling = true);
-        ReceiveBuffers.AddTo(builder.Services);
-        // Replace the default lifetime, which would stop the server on a signal while hosts await their outcomes.
-        builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
-        builder.Services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddSingleton(peers);
-        builder.Services.AddSingleton(revisions).AddRoutingCore();
-        builder.Services.AddSingleton<IServiceMethodProvider<OfferService>>(offers);
-        builder.Services.AddGrpc(all => all.MaxReceiveMessageSize = 2 * OfferLimits.ChunkBytesMax)
-            .AddServiceOptions<RevisionService>(files => files.MaxReceiveMessageSize = RevisionService.MessageBytesMax)
-            .AddServiceOptions<LinkService>(link =>
-                link.MaxReceiveMessageSize = MembershipLimits.MessageBytesMax + 4096);
-        _application = builder.Build();
-        _application.Use(door.HoldUntilReadyAsync);
-        _application.Use((HttpContext context, RequestDelegate next) =>
-            context.Request.Path.StartsWithSegments(OperatorProxy.Prefix, StringComparison.OrdinalIgnoreCase)
-                ? access.CheckForwardedAsync(context, next) : next(context));
-        _application.Use(AdminServer.ExplainUnknownRouteAsync);
-        _application.MapGrpcService<PeerService>();
-        _application.MapGrpcService<RevisionService>();
-        _application.MapGrpcService<OfferService>();
-        _application.MapGrpcService<LinkService>();
-        _application.MapGrpcService<EnrolmentService>();
-        var group = _application.MapGroup(OperatorProxy.Prefix);
-        foreach (var routes in operators) routes.Map(group);
+        _host = KestrelHost.Create(kestrel => Configure(kestrel, address, keys), AddServices, Serve);
+
+        void AddServices(IServiceCollection services)
+        {
+            // Connection processing never blocks, so run it inline: each thread switch would wake a thread.
+            services.Configure<SocketTransportOptions>(sockets => sockets.UnsafePreferInlineScheduling = true);
+            ReceiveBuffers.AddTo(services);
+            // Replace the default lifetime, which would stop the server on a signal while hosts await their outcomes.
+            services.AddSingleton<IHostLifetime, NodeLifetime>();
+            services.AddSingleton(offers).AddSingleton(links).AddSingleton(enrolments).AddSingleton(peers);
+            services.AddSingleton(revisions).AddSingleton<IServiceMethodProvider<OfferService>>(offers);
+            services.AddGrpc(all => all.MaxReceiveMessageSize = 2 * OfferLimits.ChunkBytesMax)
+                .AddServiceOptions<RevisionService>(files =>
+                    files.MaxReceiveMessageSize = RevisionService.MessageBytesMax)
+                .AddServiceOptions<LinkService>(link =>
+                    link.MaxReceiveMessageSize = MembershipLimits.MessageBytesMax + 4096);
+        }
+
+        void Serve(IApplicationBuilder application)
+        {
+            application.UseRouting();
+            application.Use(door.HoldUntilReadyAsync);
+            application.Use((HttpContext context, RequestDelegate next) =>
+                context.Request.Path.StartsWithSegments(OperatorProxy.Prefix, StringComparison.OrdinalIgnoreCase)
+                    ? access.CheckForwardedAsync(context, next) : next(context));
+            application.Use(AdminServer.ExplainUnknownRouteAsync);
+            application.UseEndpoints(Map);
+        }
+
+        void Map(IEndpointRouteBuilder routes)
+        {
+            routes.MapGrpcService<PeerService>();
+            routes.MapGrpcService<RevisionService>();
+            routes.MapGrpcService<OfferService>();
+            routes.MapGrpcService<LinkService>();
+            routes.MapGrpcService<EnrolmentService>();
+            var group = routes.MapGroup(OperatorProxy.Prefix);
+            foreach (var part in operators) part.Map(group);
+        }
     }
 
     /// <exception cref="IOException">The address is in use, or does not belong to this host.</exception>
@@ -72,7 +84,7 @@ internal sealed class WriterServer : IAsyncDisposable
     {
         try
         {
-            await _application.StartAsync(cancel);
+            await _host.StartAsync(cancel);
         }
         catch (Exception taken) when (taken is IOException or System.Net.Sockets.SocketException)
         {
@@ -85,13 +97,12 @@ internal sealed class WriterServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        await _application.StopAsync(deadline.Token);
-        await _application.DisposeAsync();
+        await _host.StopAsync(deadline.Token);
+        _host.Dispose();
     }
 
     private static void Configure(KestrelServerOptions kestrel, IPEndPoint address, WriterKeys keys)
     {
-        kestrel.AddServerHeader = false;
         kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
         kestrel.Limits.Http2.MaxStreamsPerConnection = CallsPerConnectionMax;
         kestrel.Limits.Http2.InitialStreamWindowSize = CallWindowBytes;

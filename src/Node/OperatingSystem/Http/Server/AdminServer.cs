@@ -30,9 +30,11 @@ public sealed class AdminServer : IAsyncDisposable
 
     private const string PrefixFlag = "--server.http.ui-path-prefix";
 
-    private readonly WebApplication _application;
+    private readonly IHost _host;
     private readonly AdminAccess _access;
     private readonly IPEndPoint _address;
+    private IEnumerable<IAdminRoutes> _parts = [];
+    private Func<HttpContext, RequestDelegate, Task>? _front;
 
     /// <param name="lineMax">The size limit of the request line, in bytes.</param>
     public AdminServer(IPEndPoint address, AdminAccess access, int lineMax = 8 * 1024)
@@ -43,10 +45,11 @@ public sealed class AdminServer : IAsyncDisposable
         // Also listen on the default address if weir.socket holds it, whatever the flags say. Commands and the packaged
         // configuration use that address.
         var addresses = HandedSockets.OfProcess.Unused.Where(ListenEndpoint.Default.Equals).Prepend(address).Distinct();
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        _access = access;
+        _host = KestrelHost.Create(Listen, ListenSockets.AddTo, Serve);
+
+        void Listen(KestrelServerOptions kestrel)
         {
-            kestrel.AddServerHeader = false;
             kestrel.Limits.MaxRequestBodySize = BodyMax;
             kestrel.Limits.MaxRequestLineSize = lineMax;
             kestrel.Limits.MaxConcurrentConnections = ConnectionsMax;
@@ -58,15 +61,11 @@ public sealed class AdminServer : IAsyncDisposable
                     if (access.UsesTls) listen.UseHttps(access.Tls());
                 });
             }
-        });
-        builder.WebHost.UseKestrelHttpsConfiguration();
-        builder.Services.AddRoutingCore();
-        ListenSockets.AddTo(builder.Services);
-        (_application, _access) = (builder.Build(), access);
+        }
     }
 
     /// <summary>The address of the listener, with the port that the system chose if port 0 was requested.</summary>
-    public Uri Address => new(_application.Urls.First());
+    public Uri Address => new(_host.GetUrls().First());
 
     /// <summary>All routes are also served under this path, for a proxy that does not strip it.</summary>
     internal string PathPrefix { get; init; } = "";
@@ -79,25 +78,11 @@ public sealed class AdminServer : IAsyncDisposable
     internal async Task StartAsync(
         IEnumerable<IAdminRoutes> parts, Func<HttpContext, RequestDelegate, Task>? front, CancellationToken cancel)
     {
-        foreach (var part in parts) part.Map(_application);
-        var prefix = ChoosePrefix();
-        _application.Use((context, next) =>
-        {
-            Normalize(context, prefix);
-            return next(context);
-        });
-        _application.UseRouting();
-        _application.UseWebSockets();
-        if (front is not null) _application.Use(front);
-        _application.Use(ExplainUnknownPageAsync);
-        _application.Use(_access.CheckAsync);
-        _application.UseExceptionHandler(new ExceptionHandlerOptions { ExceptionHandler = NameFailureAsync });
-        _application.Use(RefuseMalformedAsync);
-        _application.Use(ExplainUnknownRouteAsync);
+        (_parts, _front) = (parts, front);
         try
         {
-            await _application.StartAsync(cancel);
-            _access.Listeners = [.. _application.Urls.Select(url => IPEndPoint.Parse(url.Split('/')[2]))];
+            await _host.StartAsync(cancel);
+            _access.Listeners = [.. _host.GetUrls().Select(url => IPEndPoint.Parse(url.Split('/')[2]))];
         }
         catch (IOException taken) when (taken.InnerException is AddressInUseException)
         {
@@ -110,18 +95,41 @@ public sealed class AdminServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(2));
-        await _application.StopAsync(deadline.Token);
-        await _application.DisposeAsync();
+        await _host.StopAsync(deadline.Token);
+        _host.Dispose();
         HandedSockets.OfProcess.Resume(_address);
+    }
+
+    private void Serve(IApplicationBuilder application)
+    {
+        var prefix = PathString.Empty;
+        application.Use((context, next) =>
+        {
+            Normalize(context, prefix);
+            return next(context);
+        });
+        application.UseRouting();
+        application.UseWebSockets();
+        if (_front is not null) application.Use(_front);
+        application.Use(ExplainUnknownPageAsync);
+        application.Use(_access.CheckAsync);
+        application.UseExceptionHandler(new ExceptionHandlerOptions { ExceptionHandler = NameFailureAsync });
+        application.Use(RefuseMalformedAsync);
+        application.Use(ExplainUnknownRouteAsync);
+        application.UseEndpoints(routes =>
+        {
+            foreach (var part in _parts) part.Map(routes);
+            prefix = ChoosePrefix(routes);
+        });
     }
 
     /// <summary>Returns the path prefix to use. A prefix such as <c>/loki</c> is ignored, because it would hide routes
     /// at the root, and so stop delivery.</summary>
-    private PathString ChoosePrefix()
+    private PathString ChoosePrefix(IEndpointRouteBuilder routes)
     {
         var prefix = new PathString($"/{PathPrefix.Trim('/')}".TrimEnd('/'));
         if (!prefix.HasValue) return prefix;
-        var hidesRoutes = ((IEndpointRouteBuilder)_application).DataSources.SelectMany(source => source.Endpoints)
+        var hidesRoutes = routes.DataSources.SelectMany(source => source.Endpoints)
             .OfType<RouteEndpoint>().Select(route => $"{route.RoutePattern.RawText}/")
             .Any(path => path.StartsWith($"{prefix}/", StringComparison.OrdinalIgnoreCase));
         if (!hidesRoutes) return prefix;
