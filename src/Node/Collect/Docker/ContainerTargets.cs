@@ -21,19 +21,19 @@ public sealed class ContainerTargets
 
     private readonly TargetAddressing _addressing;
     private readonly Dictionary<string, ContainerListResponse> _containers;
-    private readonly Dictionary<string, NetworkResponse> _networksById = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, NetworkResponse> _networksByName = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ListedNetwork> _networksById = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ListedNetwork> _networksByName = new(StringComparer.Ordinal);
 
     /// <param name="containers">All known containers, because a container may share the network of another.</param>
     public ContainerTargets(
         TargetAddressing addressing, IEnumerable<ContainerListResponse> containers,
-        IEnumerable<NetworkResponse> networks)
+        IEnumerable<ListedNetwork> networks)
     {
         _addressing = addressing;
         _containers = containers.ToDictionary(container => container.ID, StringComparer.Ordinal);
         foreach (var network in networks)
         {
-            _networksById[network.ID] = network;
+            _networksById[network.Id] = network;
             _networksByName[network.Name] = network;
         }
     }
@@ -96,7 +96,7 @@ public sealed class ContainerTargets
         // A container that is not running has only the network's name, not its id.
         var details = network.NetworkID is { Length: > 0 } id
             ? _networksById.GetValueOrDefault(id) : _networksByName.GetValueOrDefault(name);
-        labels[Meta + "network_id"] = details?.ID ?? network.NetworkID ?? "";
+        labels[Meta + "network_id"] = details?.Id ?? network.NetworkID ?? "";
         labels[Meta + "network_name"] = details?.Name ?? name;
         if (details is null) return;
         labels[Meta + "network_scope"] = details.Scope;

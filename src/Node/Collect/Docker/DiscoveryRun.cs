@@ -1,6 +1,5 @@
 using System.Net;
 using System.Threading.Channels;
-using Docker.DotNet.Models;
 using Weir.Routing.Foundation.Faults;
 using Weir.Routing.Foundation.Loops;
 using Weir.Routing.Foundation.Text;
@@ -174,7 +173,7 @@ internal sealed class DiscoveryRun
 
     /// <summary>Lists the networks, or none if a proxy denies the request. Networks only add labels, so no target is
     /// lost.</summary>
-    private async Task<IReadOnlyList<NetworkResponse>> ListNetworksAsync(CancellationToken cancel)
+    private async Task<IReadOnlyList<ListedNetwork>> ListNetworksAsync(CancellationToken cancel)
     {
         try
         {

@@ -86,10 +86,10 @@ public sealed class DockerEngine(HttpClient http, TimeProvider time) : IDisposab
         ListAsync("size=1", cancel);
 
     /// <returns>Empty if the server answers 404. That is harmless, because networks only add labels.</returns>
-    public async Task<IReadOnlyList<NetworkResponse>> ListNetworksAsync(CancellationToken cancel)
+    public async Task<IReadOnlyList<ListedNetwork>> ListNetworksAsync(CancellationToken cancel)
     {
-        var listed = await FindAsync(AskAsync("networks", EngineJson.Default.NetworkResponseArray, cancel));
-        return [.. listed?.Where(network => network is { ID: not null, Name: not null }) ?? []];
+        var listed = await FindAsync(AskAsync("networks", EngineJson.Default.ListedNetworkArray, cancel));
+        return [.. listed?.Where(network => network is { Id: not null, Name: not null }) ?? []];
     }
 
     public async Task<EngineInfo> ReadInfoAsync(CancellationToken cancel) =>

@@ -8,7 +8,7 @@ namespace Weir.Node.Collect.Docker;
 /// type tables would take 4 MB of private memory in the native build.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, Converters = [typeof(TimeConverter)])]
 [JsonSerializable(typeof(ContainerListResponse[]))]
-[JsonSerializable(typeof(NetworkResponse[]))]
+[JsonSerializable(typeof(ListedNetwork[]))]
 [JsonSerializable(typeof(Message))]
 [JsonSerializable(typeof(ContainerDetails))]
 [JsonSerializable(typeof(ContainerUsage))]

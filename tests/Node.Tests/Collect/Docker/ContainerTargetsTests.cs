@@ -8,14 +8,9 @@ public sealed class ContainerTargetsTests
 {
     private static readonly TargetAddressing Addressing = new(80, "localhost", MatchFirstNetwork: true);
 
-    private static readonly NetworkResponse Backend = new()
-    {
-        ID = "n1",
-        Name = "backend",
-        Scope = "local",
-        Internal = true,
-        Labels = new Dictionary<string, string> { ["com.docker.compose.network"] = "backend" },
-    };
+    private static readonly ListedNetwork Backend = new(
+        "n1", "backend", "local", Internal: true,
+        Labels: new Dictionary<string, string> { ["com.docker.compose.network"] = "backend" });
 
     [Fact]
     public void A_container_without_ports_has_one_target_with_the_fallback_port()

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Weir.Node.Collect.Docker;
 using Weir.Node.Collect.Metrics.Scraping;
@@ -116,6 +117,28 @@ public sealed class DockerDiscoveryTests
 
         await run.Host.ExportedAsync<DockerDiscoveryExports>("the other port", exports =>
             exports.Targets.Any(target => target["__address__"] == "172.17.0.2:9100"));
+    }
+
+    [Fact]
+    public async Task A_target_has_the_labels_of_its_network()
+    {
+        await using var run = await Run.StartAsync(engine =>
+        {
+            engine.Put("web");
+            engine.NetworkList.Add(JsonNode.Parse("""{"Name":"none","Id":"n0","Scope":"local","Labels":null}"""));
+            engine.NetworkList.Add(JsonNode.Parse("""
+                {"Name":"bridge","Id":"n1","Created":"2026-01-01T12:00:00.5Z","Scope":"swarm","Driver":"overlay",
+                "IPAM":{"Driver":"default","Options":null,"Config":[{"Subnet":"172.17.0.0/16"}]},"Internal":true,
+                "Ingress":true,"Containers":{},"Labels":{"com.docker.stack.namespace":"shop"}}
+                """));
+        });
+
+        var exports = await run.Host.ExportedAsync<DockerDiscoveryExports>("a target", one => one.Targets.Count > 0);
+
+        string[] names = ["id", "scope", "internal", "ingress", "label_com_docker_stack_namespace"];
+        Assert.Equal(
+            ["n1", "swarm", "true", "true", "shop"],
+            names.Select(name => exports.Targets[0][$"__meta_docker_network_{name}"]));
     }
 
     [Fact]
