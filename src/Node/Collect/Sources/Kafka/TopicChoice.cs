@@ -58,11 +58,9 @@ internal sealed class TopicChoice(
     private List<TopicMetadata>? ListTopics(IClient client)
     {
         var timeout = _longerTimeout ?? timeoutMin;
-        // Create an admin client for each request instead of keeping one, because its thread wakes ten times a second.
-        using var admin = new DependentAdminClientBuilder(client.Handle).Build();
         try
         {
-            return admin.GetMetadata(timeout).Topics;
+            return TopicListing.Request(client, timeout);
         }
         catch (KafkaException silent)
         {
