@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Xml;
-using System.Xml.Linq;
 using Weir.Routing.Configuration.Http;
 using Weir.Routing.Configuration.Values;
 
@@ -161,7 +160,7 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         var hash = AwsSignature.HashOf(await content.ReadAsByteArrayAsync(cancel));
         if (keys is not null) AwsSignature.Sign(request, hash, keys, Region, "sts", time.GetUtcNow());
         using var answer = await _http.SendAsync(request, cancel);
-        var body = XDocument.Parse(await answer.Content.ReadAsStringAsync(cancel));
+        var body = await answer.Content.ReadAsStringAsync(cancel);
         if (!answer.IsSuccessStatusCode)
             throw new CredentialException($"sigv4: cannot assume the role {role}: {TextOf(body, "Message")}");
         return Lent(TextOf(body, "AccessKeyId"), TextOf(body, "SecretAccessKey"), TextOf(body, "SessionToken"),
@@ -190,8 +189,13 @@ internal sealed class AwsKeyFinder(SigV4Options options, Func<string, string?> e
         return Lent(Text("AccessKeyId"), Text("SecretAccessKey"), Text("Token"), Text("Expiration"));
     }
 
-    private static string TextOf(XDocument document, string name) =>
-        document.Descendants().First(element => element.Name.LocalName == name).Value;
+    private static string TextOf(string xml, string name)
+    {
+        using var reader = XmlReader.Create(new StringReader(xml));
+        while (reader.Read())
+            if (reader.LocalName == name) return reader.ReadElementContentAsString();
+        throw new XmlException($"{name} is missing");
+    }
 
     private Expiring<AwsKeys> Lent(string id, string key, string token, string expires) => new(
         new AwsKeys(id, new Secret(key), new Secret(token)),

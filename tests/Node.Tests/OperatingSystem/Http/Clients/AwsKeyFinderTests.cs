@@ -116,6 +116,25 @@ public sealed class AwsKeyFinderTests : IDisposable
         Assert.Contains("Credential=own/20260101/eu-west-1/sts/", asked.Headers.Authorization.ToString());
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("<html><body>Sign in</body></html>")]
+    [InlineData("<Credentials><AccessKeyId>role</AccessKeyId><SecretAccessKey>6")]
+    [InlineData("<Credentials><AccessKeyId><Nested/></AccessKeyId></Credentials>")]
+    public async Task A_response_without_keys_is_reported_and_not_quoted(string body)
+    {
+        await using var issuer = await LoopbackServer.StartAsync(context => WriteAsync(context, body));
+        _environment["AWS_ENDPOINT_URL_STS"] = issuer.Url.ToString();
+        var options = new SigV4Options
+        {
+            AccessKey = "own", SecretKey = new Secret("1"), Region = "eu-west-1", RoleArn = "arn:r",
+        };
+
+        var fault = await Assert.ThrowsAsync<CredentialException>(() => FindAsync(options));
+
+        Assert.Equal("sigv4: the AWS response contains no keys", fault.Message);
+    }
+
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     private async Task<Expiring<AwsKeys>> FindAsync(SigV4Options options)
