@@ -19,11 +19,15 @@ namespace Weir.Node;
 /// <remarks><c>run</c> is the node itself: <see cref="NodeProcess"/> shows what it does.</remarks>
 internal static class WeirCommand
 {
-    /// <summary>Creates the root command. If the whole command line is <c>health</c>, only that subcommand is added. A
-    /// container's health check runs it every ten seconds, and in the image that is built without ahead-of-time
-    /// compilation, the JIT would otherwise compile the setup of all other commands each time.</summary>
-    public static RootCommand CreateFor(IReadOnlyList<string> arguments) =>
-        arguments is ["health"] ? [HealthCommand.Create()] : Create();
+    /// <summary>Creates the root command, with only the subcommand that is called where the others would be costly. A
+    /// container's health check runs <c>health</c> every ten seconds, and <c>run</c> keeps all commands in memory for
+    /// as long as the node runs.</summary>
+    public static RootCommand CreateFor(IReadOnlyList<string> arguments) => arguments switch
+    {
+        ["health"] => CreateRoot([HealthCommand.Create()]),
+        ["run", ..] => CreateRoot([RunCommand.Create()]),
+        _ => Create(),
+    };
 
     public static RootCommand Create() => Create(ServiceFinder.HasSystemd);
 
@@ -41,9 +45,14 @@ internal static class WeirCommand
             .. MigrationFeature.CreateCommands(),
             CompletionCommand.Create(), ManualCommand.Create(), HelpCommand.Create(), HelpCommand.CreateVersion(),
         ];
+        return CreateRoot(commands.OrderBy(command => CommandGuide.GetPlace(command.Name)));
+    }
+
+    private static RootCommand CreateRoot(IEnumerable<Command> commands)
+    {
         var root = new RootCommand(
             "Weir collects logs, metrics and traces, and delivers them to Loki, Prometheus and OTLP endpoints.");
-        foreach (var command in commands.OrderBy(command => CommandGuide.GetPlace(command.Name))) root.Add(command);
+        foreach (var command in commands) root.Add(command);
         root.Options.OfType<HelpOption>().Single().Action = new GuidedHelp();
         return root;
     }

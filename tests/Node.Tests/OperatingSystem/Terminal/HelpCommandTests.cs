@@ -23,6 +23,24 @@ public sealed class HelpCommandTests : CommandTrial
         Assert.Equal((0, expected, ""), (code, Output.ToString(), Errors.ToString()));
     }
 
+    [Theory]
+    [InlineData("run --help")]
+    [InlineData("run --storage.pth=x")]
+    [InlineData("run a b")]
+    public async Task Run_is_created_alone_and_prints_what_it_prints_among_all_commands(string line)
+    {
+        var arguments = line.Split(' ');
+        var expected = (await InvokeAsync(WeirCommand.Create(), arguments), Output.ToString(), Errors.ToString());
+        Output.GetStringBuilder().Clear();
+        Errors.GetStringBuilder().Clear();
+        var alone = WeirCommand.CreateFor(arguments);
+
+        var code = await InvokeAsync(alone, arguments);
+
+        Assert.Equal("run", Assert.Single(alone.Subcommands).Name);
+        Assert.Equal(expected, (code, Output.ToString(), Errors.ToString()));
+    }
+
     [Fact]
     public async Task Help_for_a_mistyped_command_names_the_nearest()
     {
