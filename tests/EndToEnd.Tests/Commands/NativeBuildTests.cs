@@ -13,8 +13,7 @@ namespace Weir.EndToEnd.Tests.Commands;
 /// <summary>The native build leaves out what no code uses, and options are reached by reflection.</summary>
 public sealed class NativeBuildTests : IDisposable
 {
-    /// <summary>The tables take 30.64 MB, and this is a twentieth more. A rise beyond it needs its reason here.
-    /// </summary>
+    /// <summary>The tables take 30.93 MB, and this is 4 % more. A rise beyond it needs its reason here.</summary>
     private const long TableBytesMax = 32_170_000;
 
     private readonly string _file = Path.Combine(Directory.CreateTempSubdirectory("weir-native-").FullName, "a.alloy");
