@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using Weir.Bench.Throughput;
 
-// throughput WEIR [--lines N] [--bytes N] [--case NAME] [--runs N] [--beside PROGRAM]… | --cluster
+// throughput WEIR [--lines N] [--bytes N] [--case NAME] [--runs N] [--beside PROGRAM]… [--together] | --cluster
 // Ships a file through a Weir process into a sink that counts, and prints what that cost; or through an agent, a
 // broker and a writer.
 const int Seed = 20260101;
@@ -37,7 +37,8 @@ async Task MeasureAllAsync()
         await InFolderAsync(folder => CompareAsync(@case, folder));
 }
 
-// The programs take turns, so that a slow minute of the machine is one for all. Each figure is a median.
+// The programs take turns or run together, so that a slow minute of the machine is one for all. Each figure is a
+// median.
 async Task CompareAsync(Case @case, string folder)
 {
     var file = Path.Combine(folder, "bench.log");
@@ -47,10 +48,12 @@ async Task CompareAsync(Case @case, string folder)
     for (var run = int.Parse(Option("--runs", "1"), CultureInfo.InvariantCulture); run > 0; run--)
     {
         // Forth and back: who follows a slow program finds the machine's caches cold.
-        foreach (var (program, runs) in run % 2 == 1 ? programs.Zip(results) : programs.Zip(results).Reverse())
+        var order = run % 2 == 1 ? programs.Zip(results) : programs.Zip(results).Reverse();
+        foreach (var group in order.Chunk(args.Contains("--together") ? programs.Length : 1))
         {
             await using (var cached = File.OpenRead(file)) await cached.CopyToAsync(Stream.Null);
-            await InFolderAsync(async data => runs.Add(await MeasureAsync(program, @case, file, data)));
+            await Task.WhenAll(group.Select(one =>
+                InFolderAsync(async data => one.Second.Add(await MeasureAsync(one.First, @case, file, data)))));
         }
     }
 
