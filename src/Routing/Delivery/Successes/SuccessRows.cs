@@ -28,6 +28,8 @@ internal sealed class SuccessRows
     private readonly Dictionary<string, SuccessRow> _rows = [];
     private Action<SuccessRow>? _share;
     private long _changedAtMs;
+    // Caches the last lookup until a row changes, because each request to an endpoint repeats it.
+    private (KnownUrl? Url, UrlFacts Facts) _last;
 
     public SuccessRows(ISourcePositions positions, TimeProvider time)
     {
@@ -42,18 +44,8 @@ internal sealed class SuccessRows
 
     public UrlFacts Read(KnownUrl url)
     {
-        var former = _rows.GetValueOrDefault($"{url.EndpointKey}/endpoint")?.Record?.Usual;
-        var text = _rows.GetValueOrDefault($"{url.Key}/test")?.Text ?? "";
-        var test = UrlTest.None;
-        if (text.StartsWith(Version, StringComparison.Ordinal)) _ = Enum.TryParse(text[Version.Length..], out test);
-
-        // Ignore a recorded free-form body such as "OK", because any website can return it.
-        if (former?.Body == SuccessBody.Other) former = null;
-        return new UrlFacts(
-            _rows.GetValueOrDefault(url.Key)?.Record, former, test, _rows.ContainsKey(url.Key + ExemptSuffix))
-        {
-            IsFlagged = _rows.GetValueOrDefault($"{url.Key}/flagged")?.Text == Version + "true",
-        };
+        if (url != _last.Url) _last = (url, LookUp(url));
+        return _last.Facts;
     }
 
     /// <returns>False if the flag already had this value.</returns>
@@ -89,6 +81,22 @@ internal sealed class SuccessRows
         _changedAtMs = Math.Max(_changedAtMs, row.ChangedAtMs);
     }
 
+    private UrlFacts LookUp(KnownUrl url)
+    {
+        var former = _rows.GetValueOrDefault($"{url.EndpointKey}/endpoint")?.Record?.Usual;
+        var text = _rows.GetValueOrDefault($"{url.Key}/test")?.Text ?? "";
+        var test = UrlTest.None;
+        if (text.StartsWith(Version, StringComparison.Ordinal)) _ = Enum.TryParse(text[Version.Length..], out test);
+
+        // Ignore a recorded free-form body such as "OK", because any website can return it.
+        if (former?.Body == SuccessBody.Other) former = null;
+        return new UrlFacts(
+            _rows.GetValueOrDefault(url.Key)?.Record, former, test, _rows.ContainsKey(url.Key + ExemptSuffix))
+        {
+            IsFlagged = _rows.GetValueOrDefault($"{url.Key}/flagged")?.Text == Version + "true",
+        };
+    }
+
     private void Set(string key, string text)
     {
         if (_rows.GetValueOrDefault(key)?.Text == text) return;
@@ -100,6 +108,7 @@ internal sealed class SuccessRows
 
     private void Store(SuccessRow row)
     {
+        _last = default;
         _rows[row.Key] = row;
         _positions.Begin(new SourcePosition(new SourceKey(Component, row.Key), row.ChangedAtMs, row.Text)).Release();
         if (_rows.Count <= RowsMax) return;

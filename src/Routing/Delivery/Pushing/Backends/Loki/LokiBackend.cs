@@ -46,6 +46,8 @@ internal sealed class LokiBackend(BackendContext lane, IPushPort port) : IBacken
 
         var before = UnixNanoseconds.Of(lane.Time.GetUtcNow() - LokiLimits.OutOfOrderWindow);
         foreach (var request in requests) request.MayBeSharded = request.Own?.Oldest < before;
+        if (!requests.Exists(request => request.MayBeSharded)) return [.. requests];
+
         var sharded = requests.FindAll(IsShardedInAdvance);
         var moved = sharded.ConvertAll<Fragment>(request => Shards.MoveUnsent(request.Fragments[0], before));
         return [.. SendFirstLinesAlone(requests.Except(sharded)), .. moved.Count == 0 ? [] : Compose(moved)];

@@ -202,7 +202,8 @@ internal sealed class RequestComposer
         var own = _streams.FindAll(stream => stream.IsFast || (stream.IsLate && _knowledge.IsDue(stream)));
         // If only one stream is left for the shared request, it is sent alone anyway. If it has old timestamps, treat
         // that request as its own, so that the response counts as proof.
-        if (own.Count == _streams.Count - 1) own.AddRange([.. _streams.Except(own).Where(stream => stream.IsLate)]);
+        if (own.Count == _streams.Count - 1 && _streams.Exists(stream => stream.IsLate))
+            own.AddRange([.. _streams.Except(own).Where(stream => stream.IsLate)]);
         return own;
     }
 
