@@ -27,6 +27,9 @@ internal sealed class FaultyFileSystem : LogFileSystem
     /// <summary>Gets the path before each open.</summary>
     public Action<string> Opening { get; set; } = _ => { };
 
+    /// <summary>Called before the size of an open file is read.</summary>
+    public Action Measuring { get; set; } = () => { };
+
     /// <summary>Until it completes, the source cannot look at a path, as on a starved machine.</summary>
     public Task Freeze { get; set; } = Task.CompletedTask;
 
@@ -67,6 +70,7 @@ internal sealed class FaultyFileSystem : LogFileSystem
     public override FileFacts Stat(SafeFileHandle handle)
     {
         ThrowIfDue();
+        Measuring();
         return base.Stat(handle);
     }
 

@@ -87,6 +87,32 @@ public sealed class FileLossTests
         Assert.Equal(lost, files.CountLost());
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    public async Task Bytes_that_are_shown_as_unread_are_a_loss_if_truncated_at_once(int writtenAtCall)
+    {
+        await using var files = await BlockAsync();
+        var calls = 0;
+        var truncated = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        files.FileSystem.Measuring = () =>
+        {
+            if (++calls == writtenAtCall) files.Write("a.log", "unread\n");
+            if (truncated.Task.IsCompleted || files.UnreadBytes <= "read\n".Length) return;
+            files.Rewrite("a.log", "a new and longer run\n");
+            truncated.SetResult();
+        };
+        await truncated.Task.WaitAsync(Signals.Patience);
+
+        files.Receiver.Reopen();
+        await files.Receiver.UntilCountAsync(2);
+
+        Assert.Equal(1, files.CountLost());
+    }
+
     [Fact]
     public async Task A_backlog_is_stored_without_a_stop_and_is_a_loss_if_its_file_is_gone_after_a_kill()
     {

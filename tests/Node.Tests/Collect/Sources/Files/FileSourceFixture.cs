@@ -62,6 +62,8 @@ public sealed class FileSourceFixture : IAsyncDisposable
 
     public IReadOnlyList<FileTailState> States => (IReadOnlyList<FileTailState>)_source!.Status;
 
+    public long UnreadBytes => ((IProgressSource)_source!).ReadProgress().Unread.Sum(one => one.Amount);
+
     public bool TryRestart(string name, bool atEnd) => _source!.TryRestart(PathOf(name), atEnd);
 
     public string PathOf(string name) => Path.Combine(Folder, name);

@@ -80,12 +80,13 @@ internal sealed class PathFollower(
         {
             while (!done.IsCompleted)
             {
-                // Read the size before checking the backlog, so that the status never shows unread bytes that are not
-                // yet tracked.
+                // Measure before checking the backlog, so that the status never shows unread bytes that are not yet
+                // tracked.
                 var size = files.Newest?.File.Size;
+                var unread = files.MeasureUnread(sending, from, isWaiting: true);
                 CheckWaiting();
                 ShowState(size, sending, from);
-                path.ShowUnread(files.MeasureUnread(sending, from, isWaiting: true));
+                path.ShowUnread(unread);
                 path.Perishable.Update(files, sending);
                 var period = watch.GetPeriod(files.AreWatched);
                 if (!recorder.TryNoteBacklog() && period > PathRecorder.BacklogAfter)
