@@ -28,6 +28,9 @@ internal sealed record JoinFacts(
     /// <summary>The writers' names resolve only in the address family (IPv4 or IPv6) that the actor system does not
     /// use.</summary>
     public bool NeedsOtherFamily { get; init; }
+
+    /// <summary>The actor system has handed over a cluster singleton, and cannot run it again.</summary>
+    public bool HasHandedOver { get; init; }
 }
 
 internal enum JoinState
@@ -94,6 +97,7 @@ internal sealed class ClusterJoin
         if (facts.HasNewKey) return new JoinStep.Restart(RestartReason.NewKey);
         if (facts.NeedsOtherFamily) return new JoinStep.Restart(RestartReason.OtherFamily);
         if (facts.Status == SystemStatus.Ended) return new JoinStep.Restart(RestartReason.Downed);
+        if (facts.HasHandedOver) return new JoinStep.Restart(RestartReason.HandedOver);
         if (!_members.SequenceEqual(facts.Self.Members))
         {
             _members = [.. facts.Self.Members];

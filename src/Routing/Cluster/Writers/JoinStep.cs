@@ -18,6 +18,9 @@ internal enum RestartReason
 
     /// <inheritdoc cref="JoinFacts.NeedsOtherFamily"/>
     OtherFamily,
+
+    /// <inheritdoc cref="JoinFacts.HasHandedOver"/>
+    HandedOver,
 }
 
 /// <summary>What <see cref="ClusterJoin"/> asks its driver to do.</summary>

@@ -31,6 +31,7 @@ internal sealed class WriterCluster(
     private volatile string _actorAddress = "";
     private volatile IActorRef? _journal;
     private volatile ActorSystem? _system;
+    private volatile bool _hasHandedOver;
     private Introductions? _introductions;
     private AddressFamily _nameFamily = settings.NameFamily;
 
@@ -105,6 +106,7 @@ internal sealed class WriterCluster(
     private void Start(ActorSystem system)
     {
         _system = system;
+        _hasHandedOver = false;
         _journal = system.ActorOf(
             DecisionJournal.CreateSupervisedProps(settings.Database, decisions, journal), "journal");
         system.ActorOf(Props.Create(() => new DecisionGossip(decisions)), "gossip");
@@ -117,6 +119,12 @@ internal sealed class WriterCluster(
         };
         Action<string> lost = id => Lost?.Invoke(id);
         system.ActorOf(Props.Create(() => new MemberWatcher(changed, lost, events.Log)), "members");
+        Action handedOver = () =>
+        {
+            if (_system == system) _hasHandedOver = true;
+            _changed.Set();
+        };
+        system.ActorOf(Props.Create(() => new SingletonWatcher(handedOver)), "singletons");
         system.RegisterOnTermination(_changed.Set);
         _actorAddress = Akka.Cluster.Cluster.Get(system).SelfAddress.ToString();
     }
@@ -168,6 +176,7 @@ internal sealed class WriterCluster(
         return new JoinFacts(self, ReadStatus(cluster, self), answers, asked.Count)
         {
             HasNewKey = superseded.IsCancellationRequested, NeedsOtherFamily = needsOtherFamily,
+            HasHandedOver = _hasHandedOver,
         };
     }
 
@@ -186,9 +195,14 @@ internal sealed class WriterCluster(
         return cluster.SelfMember.Status == Akka.Cluster.MemberStatus.Up ? SystemStatus.Up : SystemStatus.Admitted;
     }
 
-    private static string Describe(RestartReason reason) => reason == RestartReason.JoinTimedOut
-        ? "this writer could not join the other writers: trying again, and still serving hosts"
-        : "this writer was cut off from other writers: rejoining, and still serving hosts";
+    private static string Describe(RestartReason reason) => reason switch
+    {
+        RestartReason.JoinTimedOut =>
+            "this writer could not join the other writers: trying again, and still serving hosts",
+        RestartReason.HandedOver =>
+            "a writer that was cut off has claimed this writer's duties: rejoining, and still serving hosts",
+        _ => "this writer was cut off from other writers: rejoining, and still serving hosts",
+    };
 
     /// <returns>Whether these writers need another address family than the one in use.</returns>
     private async Task<bool> FollowNamesAsync(IEnumerable<string> addresses, CancellationToken cancel)

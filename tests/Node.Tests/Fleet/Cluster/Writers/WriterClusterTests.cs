@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Akka.Cluster.Tools.Singleton;
 using Weir.Node.Fleet.Cluster.Enrolment;
 using Weir.Node.Fleet.Cluster.Writers;
 using Weir.Protocol.Cluster;
@@ -20,6 +21,7 @@ public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
     private readonly ConcurrentQueue<DateTimeOffset> _starts = new();
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
+    private Func<bool> _evaluatesAlerts = () => false;
     private volatile int _looks;
     private volatile ActorSystem? _system;
 
@@ -79,6 +81,26 @@ public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
         Assert.Equal("up", Assert.Single(cluster.ReadMembership().Members).Status);
     }
 
+    [Theory]
+    [InlineData("/user/alerts", "singleton")]
+    [InlineData("/system/sharding/writerCoordinator", "singleton/coordinator")]
+    public async Task A_singleton_that_a_stranger_has_claimed_runs_again(string manager, string singleton)
+    {
+        var cluster = Start(stuckSystems: 0);
+        await UpAsync(cluster);
+        await Signals.PollAsync("the singleton", IsRunning);
+        var request = typeof(ClusterSingletonManager).Assembly.GetType("Akka.Cluster.Tools.Singleton.HandOverToMe")!;
+        var stranger = _system!.ActorOf(Props.Empty);
+
+        _system.ActorSelection(manager).Tell(Activator.CreateInstance(request, nonPublic: true), stranger);
+
+        await AdvanceUntilAsync("a new actor system", () => _starts.Count > 1);
+        await Signals.PollAsync("the singleton and the alerts", () => IsRunning() && _evaluatesAlerts());
+
+        bool IsRunning() => ((ExtendedActorSystem)_system!).Provider
+            .ResolveActorRef($"akka://writers{manager}/{singleton}") is ActorRefWithCell;
+    }
+
     /// <summary>Waits until the join loop has seen that the writer is up, and so no longer has a time limit.</summary>
     private async Task UpAsync(WriterCluster cluster)
     {
@@ -124,6 +146,7 @@ public sealed class WriterClusterTests : IAsyncLifetime, IDisposable
             _starts.Enqueue(_time.GetUtcNow());
             if (_starts.Count <= stuckSystems) SuspendClusterDaemon((ExtendedActorSystem)system);
         };
+        _evaluatesAlerts = AlertSingleton.Register(cluster, Task.CompletedTask);
         _running = cluster.RunAsync(_stop.Token);
         return cluster;
     }
