@@ -15,6 +15,9 @@ namespace Weir.Node.Fleet.Cluster.Writers;
 /// owner.</param>
 internal sealed class ShardedSlots(ActorSystem own, Func<WriterActorParts> parts) : ISlotPlacement
 {
+    /// <summary>The name from which Akka derives the paths of the region and its coordinator.</summary>
+    public const string TypeName = "writer";
+
     /// <summary>The maximum number of shards that move at once when a writer joins. When a shard moves, each of its
     /// lanes has to make one extra offer.</summary>
     private const int MovesMax = 16;
@@ -27,7 +30,7 @@ internal sealed class ShardedSlots(ActorSystem own, Func<WriterActorParts> parts
     {
         var shared = parts();
         return ClusterSharding.Get(cluster).Start(
-            "writer",
+            TypeName,
             id => WriterActor.CreateProps(shared, () => shared.Intake.Open(KeyOf(id))),
             ClusterShardingSettings.Create(cluster), new Extractor(),
             ShardAllocationStrategy.LeastShardAllocationStrategy(MovesMax, relativeLimit: 1),

@@ -11,8 +11,11 @@ namespace Weir.Node.Fleet.Cluster.Writers;
 internal sealed class SingletonWatcher(Action handedOver) : UntypedActor
 {
     /// <summary>The paths of the singletons' managers.</summary>
-    public static readonly IReadOnlyList<string> Managers =
-        [$"/user/{AlertSingleton.Role}", $"/user/{RolloutSingleton.Role}", "/system/sharding/writerCoordinator"];
+    private static readonly string[] Managers =
+    [
+        $"/user/{AlertSingleton.Role}", $"/user/{RolloutSingleton.Role}",
+        $"/system/sharding/{ShardedSlots.TypeName}Coordinator",
+    ];
 
     protected override void PreStart()
     {
