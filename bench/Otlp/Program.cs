@@ -22,9 +22,9 @@ if (args.FirstOrDefault() is not { } binary || !File.Exists(binary))
 var records = long.Parse(Option("--records") ?? "1000000", CultureInfo.InvariantCulture);
 (string Name, string Path)[] builds = Option("--beside") is { } other
     ? [("new", Path.GetFullPath(binary)), ("old", Path.GetFullPath(other))] : [("new", Path.GetFullPath(binary))];
-Console.WriteLine(
-    "| build | signal | compression | records/s | CPU s per million records | RSS at half | at the end | wire |");
-Console.WriteLine("|---|---|---|---:|---:|---:|---:|---:|");
+Console.WriteLine("| build | signal | compression | records/s | CPU s per million records | RSS at half | at the end "
+    + "| private | wire |");
+Console.WriteLine("|---|---|---|---:|---:|---:|---:|---:|---:|");
 OtlpSignal[] signals = Option("--signal") is { } signalName
     ? [Enum.Parse<OtlpSignal>(signalName, ignoreCase: true)] : [OtlpSignal.Logs, OtlpSignal.Traces];
 string[] compressions = Option("--compression") is { } name ? [name] : ["none", "gzip"];
@@ -61,7 +61,7 @@ async Task MeasureAsync(string build, string weir, OtlpSignal signal, string com
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"| {build} | {signal.ToString().ToLowerInvariant()} | {compression} | {sent / elapsed.TotalSeconds:F0} "
             + $"| {(cost.CpuSeconds - before.CpuSeconds) * 1e6 / sent:F2} | {atHalf.Mebibytes} MB "
-            + $"| {cost.Mebibytes} MB | {sink.Bytes / 1e6:F0} MB |"));
+            + $"| {cost.Mebibytes} MB | {cost.PrivateMebibytes} MB | {sink.Bytes / 1e6:F0} MB |"));
     }
     finally
     {

@@ -7,6 +7,7 @@ namespace Weir.Bench.Samples;
 internal sealed class Measurement(string name, MeasuredProcess process, Delivered delivered)
 {
     private readonly List<long> _resident = [];
+    private readonly List<long> _private = [];
     private (double CpuSeconds, long Samples) _half;
     private (double CpuSeconds, long Samples) _last;
     private long _peak;
@@ -29,10 +30,11 @@ internal sealed class Measurement(string name, MeasuredProcess process, Delivere
         _last = (cost.CpuSeconds, delivered.Samples);
         _peak = cost.PeakMebibytes;
         _resident.Add(cost.Mebibytes);
+        _private.Add(cost.PrivateMebibytes);
         if (isHalf) _half = _last;
     }
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"| {name} | {CpuPerMillion:F2} | {CpuPerMillionLater:F2} | {PeakMebibytes} MB | {MeanMebibytes:F0} MB "
-        + $"| {_last.Samples} | {delivered.Bytes / 1e6:F0} MB | {delivered.Requests} |");
+        + $"| {_private.Average():F0} MB | {_last.Samples} | {delivered.Bytes / 1e6:F0} MB | {delivered.Requests} |");
 }

@@ -58,7 +58,7 @@ async Task MeasureAsync()
         $"| Weir / Prometheus | {ours.CpuPerMillion / peer.CpuPerMillion:F2} "
         + $"| {ours.CpuPerMillionLater / peer.CpuPerMillionLater:F2} "
         + $"| {(double)ours.PeakMebibytes / peer.PeakMebibytes:F2} "
-        + $"| {ours.MeanMebibytes / peer.MeanMebibytes:F2} | | | |"));
+        + $"| {ours.MeanMebibytes / peer.MeanMebibytes:F2} | | | | |"));
 }
 
 async Task MeasureGuardAsync()
@@ -121,8 +121,8 @@ async Task WatchAsync(List<Measurement> running)
 
 static void Print(List<Measurement> measured)
 {
-    Console.WriteLine("| | CPU s per million samples | in the second half | peak RSS | mean RSS | samples | wire "
-        + "| requests |");
-    Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|---:|");
+    Console.WriteLine("| | CPU s per million samples | in the second half | peak RSS | mean RSS | mean private "
+        + "| samples | wire | requests |");
+    Console.WriteLine("|---|---:|---:|---:|---:|---:|---:|---:|---:|");
     foreach (var measurement in measured) Console.WriteLine(measurement);
 }
