@@ -10,26 +10,35 @@ internal sealed class LastAccepted(EntryDecoder decode)
     /// <summary>The most compressed bytes that each active lane keeps.</summary>
     private const int BytesMax = 4096;
 
-    private readonly Queue<(byte[] Body, FragmentFacts Facts)> _pushes = new();
-    private int _bytes;
+    private readonly Queue<(int Bytes, FragmentFacts Facts)> _pushes = new();
+
+    // The bodies, oldest first. An array for each push would live long enough to be promoted, and fill the old
+    // generations of a node with many tenants.
+    private readonly List<byte> _bodies = [];
 
     public void Keep(PushBody push)
     {
         var bytes = push.Bytes;
         if (bytes > BytesMax) return;
-        while (_bytes + bytes > BytesMax) _bytes -= _pushes.Dequeue().Body.Length;
-        var (body, length) = (new byte[bytes], 0);
-        foreach (var piece in push.Pieces)
-        {
-            piece.CopyTo(body.AsMemory(length));
-            length += piece.Length;
-        }
-
-        _pushes.Enqueue((body, push.Facts));
-        _bytes += bytes;
+        while (_bodies.Count + bytes > BytesMax) _bodies.RemoveRange(0, _pushes.Dequeue().Bytes);
+        var needed = _bodies.Count + bytes;
+        if (needed > _bodies.Capacity) _bodies.Capacity = Math.Min(2 * needed, BytesMax);
+        foreach (var piece in push.Pieces) _bodies.AddRange(piece.Span);
+        _pushes.Enqueue((bytes, push.Facts));
     }
 
     /// <summary>Decodes the lines of these pushes, in the order in which they were accepted.</summary>
-    public PushEntries? Decode() =>
-        decode([.. _pushes.Select(push => new Fragment(default, [], push.Facts, push.Body))]);
+    public PushEntries? Decode()
+    {
+        var bodies = _bodies.ToArray(); // a copy, because the entries can outlive the next push
+        var fragments = new List<Fragment>(_pushes.Count);
+        var start = 0;
+        foreach (var (bytes, facts) in _pushes)
+        {
+            fragments.Add(new Fragment(default, [], facts, bodies.AsMemory(start, bytes)));
+            start += bytes;
+        }
+
+        return decode(fragments);
+    }
 }
