@@ -20,7 +20,7 @@ internal sealed class PathSurvey(
     TailedPath path, Generations files, PathFolder folder, StartPoint start, LongerCopies copies, MatchedCopy matched)
 {
     private Fault? _doubt;
-    private FileEvidence? _excluded;
+    private Excluded? _excluded;
     private Unopened? _unopened;
 
     /// <param name="emptied">A generation whose truncation had not been noticed. It must be handled first, or its copy
@@ -87,10 +87,10 @@ internal sealed class PathSurvey(
 
     /// <summary>A file that existed before the rotation is probably another log. It is a likely generation only if the
     /// log was rotated while Weir was down, because the time of that rotation is then a guess.</summary>
-    private void ReportExcluded(in FileEvidence file, bool isFirst)
+    private void ReportExcluded(Excluded file, bool isFirst)
     {
-        var wasRotatedWhileDown = isFirst && !files.IsOpen(file.Current.Identity);
-        path.ReportExcluded(file.File.Path, wasRotatedWhileDown || file.Exclusion is { IsContemporary: false });
+        var wasRotatedWhileDown = isFirst && !files.IsOpen(file.Current);
+        path.ReportExcluded(file.Path, wasRotatedWhileDown || file.Exclusion is { IsContemporary: false });
     }
 
     /// <summary>Remembers a file at the path that could not be opened, and reports a loss once it is rotated away.
@@ -152,7 +152,7 @@ internal sealed class PathSurvey(
                 case FileVerdict.NeedsContent: return false;
                 case FileVerdict.Unseen: found.Add(opened!); break;
                 case FileVerdict.Excluded when _excluded?.Exclusion is not { IsContemporary: false }:
-                    _excluded = evidence;
+                    _excluded = new Excluded(file.Path, evidence.Current.Identity, evidence.Exclusion);
                     break;
                 case FileVerdict.Unreadable:
                     _doubt = FileFaults.RotatedUnreadable.Create().With("rotated", file.Path);
@@ -195,6 +195,11 @@ internal sealed class PathSurvey(
             (other == named || (file.IsCompressed && !other.IsCompressed)) && file.IsCopyOf(other));
         return isKnown ? ContentMatch.Prefix : ContentMatch.Different;
     }
+
+    /// <summary>A file that may have been rotated from the path, but that the configuration excludes. As a class, it
+    /// takes no room in the many tails that have none.</summary>
+    /// <param name="Current">The identity of the file at the path.</param>
+    private sealed record Excluded(string Path, FileIdentity Current, ExclusionEvidence? Exclusion);
 
     /// <summary>The file at the path, as of the last survey that could not open it.</summary>
     private sealed record Unopened(FileFacts Facts)
