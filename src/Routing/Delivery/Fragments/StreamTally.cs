@@ -17,7 +17,7 @@ internal sealed class StreamTally
     private long _oldest = long.MaxValue;
     private long _newest = long.MinValue;
     private int _bytes;
-    private long _lineBytes;
+    private int _lineBytes;
 
     /// <summary>Sets the stream of the entries that are added next.</summary>
     public void Begin(LabelSet labels, int encodedBytes = 0)
@@ -94,6 +94,6 @@ internal sealed class StreamTally
         public StreamEdge Edge;
         public long Hash;
         public int Bytes;
-        public long LineBytes;
+        public int LineBytes;
     }
 }

@@ -22,7 +22,9 @@ public readonly record struct StreamCount(LabelSet Labels, int Hour, int Entries
     internal StreamEdge Edge { get; init; }
 
     /// <summary>The size of the entries' text, in bytes.</summary>
-    public long LineBytes { get; init; }
+    /// <remarks>With a <c>long</c>, the counts of a fragment with a thousand streams would be a large object, which
+    /// only a full garbage collection frees.</remarks>
+    public int LineBytes { get; init; }
 
     /// <summary>Returns the hour of a timestamp, counted from the Unix epoch. An hour includes its end and excludes its
     /// start, like the ranges of Loki's <c>count_over_time</c>.</summary>
