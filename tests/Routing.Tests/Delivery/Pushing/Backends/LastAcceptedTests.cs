@@ -48,11 +48,13 @@ public sealed class LastAcceptedTests
     {
         const int Pushes = 100, Bytes = 1500;
         var push = CreatePush(Bytes, seed: 1);
-        var before = GC.GetAllocatedBytesForCurrentThread();
 
-        for (var i = 0; i < Pushes; i++) _accepted.Keep(push);
+        var allocated = Allocations.CountBytes(() =>
+        {
+            for (var i = 0; i < Pushes; i++) _accepted.Keep(push);
+        });
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, Pushes * Bytes / 4);
+        Assert.InRange(allocated, 0, Pushes * Bytes / 4);
     }
 
     private static PushBody CreatePush(int bytes, int seed)
